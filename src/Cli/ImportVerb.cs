@@ -37,14 +37,16 @@ internal static class ImportVerb
     private static readonly Setting<bool> Restart = Flag("restart",
         "Instead of resuming the import of a server, delete all keys in the cluster and copy everything again.");
 
+    private static ServerUrlSettings Source => ServerUrlSettings.Source;
+
     public static Command Build(Func<string, string?> environment)
     {
         var verb = new Command("import",
             "Copy keys and functions from an RDB file, or from a running Redis, Valkey or Redis Cluster.");
         var options = new SettingOptions(verb,
         [
-            SourceSettings.From, CtlVerb.Admin, Follow, Verify, DryRun, SkipUnsupported, Merge, Restart, Database,
-            State, .. SourceSettings.OfAccess, .. ClientTls.OfCertificate,
+            Source.Location, CtlVerb.Admin, Follow, Verify, DryRun, SkipUnsupported, Merge, Restart, Database,
+            State, .. Source.OfAccess, .. ClientTls.OfCertificate,
         ]);
         verb.SetAction((parsed, stop) => LongCommand.RunAsync(parsed, asJson: false, (progress, token) =>
             RunAsync(new SettingValues(options.Given(parsed), environment, file: null), progress, token), stop));
@@ -53,17 +55,17 @@ internal static class ImportVerb
 
     private static async Task<int> RunAsync(SettingValues values, WorkProgress progress, CancellationToken stop)
     {
-        var (admin, url) = (values.Get(CtlVerb.Admin), SourceSettings.UrlOf(values));
+        var (admin, url) = (values.Get(CtlVerb.Admin), Source.UrlOf(values));
         var options = Read(values, url);
         var servers = url is null ? null : await SourceServer.DiscoverAsync(
-            new(url.IdnHost, url.Port < 0 ? 6379 : url.Port), SourceSettings.AccessTo(url, values), stop);
+            ServerUrlSettings.AddressOf(url), Source.AccessTo(url, values), stop);
         var clusterId = await BackupRun.ClusterIdAsync(admin, stop);
         using var state = new ImportState(values.Get(State), clusterId, options.Database);
         await using var cluster = await RestoreTarget.ConnectAsync(admin, ClientTls.Read(values), progress, stop);
         await using var databases = new TargetDatabases(cluster);
         var run = new ImportRun(options with { Database = state.Database }, databases, state, progress);
         await using var live = servers is null ? null : new LiveImport(run, servers);
-        await (live?.RunAsync(stop) ?? run.ImportFileAsync(values.Get(SourceSettings.From), stop));
+        await (live?.RunAsync(stop) ?? run.ImportFileAsync(values.Get(Source.Location), stop));
         return ExitCode.Done;
     }
 

@@ -38,7 +38,8 @@ public static class ShardCommands
         ("json", [.. JsonReadCommands.All, .. JsonInspectCommands.All]),
         ("json", [.. JsonWriteCommands.All, .. JsonArrayCommands.All, .. JsonScalarCommands.All]),
         ("bf", [.. BloomCommands.All, .. BloomReports.All, .. BloomChunkCommands.All]),
-        ("generic", [EvictCommand.Row, .. Deliveries.All, .. DatabaseCommands.All]));
+        ("generic", [EvictCommand.Row, .. Deliveries.All, .. DatabaseCommands.All]),
+        ("generic", [.. OutboxCommands.All, .. ChangeDestination.All]));
 
     public static string KeyTooLong(int bytes) =>
         $"ERR key is too long: {bytes} bytes; at most {KeyBytesMax} are allowed";
@@ -47,7 +48,7 @@ public static class ShardCommands
     /// is full, because deletes are how an operator makes room.</summary>
     public static bool MayGrow(CommandSpec? spec, ArgumentList arguments) => spec switch
     {
-        null or { Name: DatabaseCommands.SelectName } => false,
+        null or { Name: DatabaseCommands.SelectName or ChangeDestination.TouchName } => false,
         TransactionStep step => step.Kind == StepKind.Prepare && Claim.Of(arguments).MayGrow,
         { InnerAt: > 0 } => MayGrow(arguments.Slice(spec.InnerAt)),
         { Name: ExecCommand.Name } => ExecCommand.Any(arguments, MayGrow),

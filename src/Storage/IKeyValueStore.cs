@@ -14,6 +14,8 @@ public enum KeySpace : byte
     Deadline = 4,
     /// <summary>The elements of blocking pops that may not have reached their clients yet.</summary>
     Delivery = 5,
+    /// <summary>Captured changes that may not have reached their streams yet.</summary>
+    Outbox = 6,
     /// <summary>The first of the spaces that <see cref="Databases"/> assigns.</summary>
     Numbered = 16,
 }

@@ -19,7 +19,7 @@ public static class StoreLimits
 
     internal static void Check(KeySpace space, int keyBytes)
     {
-        if (space is < KeySpace.User or (> KeySpace.Delivery and < KeySpace.Numbered) or > Databases.LastSpace)
+        if (space is < KeySpace.User or (> KeySpace.Outbox and < KeySpace.Numbered) or > Databases.LastSpace)
             ThrowSpace(space);
         if (keyBytes > KeyBytesMax)
             ThrowTooLong("key", keyBytes, KeyBytesMax);
@@ -36,7 +36,7 @@ public static class StoreLimits
     [DoesNotReturn]
     private static void ThrowSpace(KeySpace space) =>
         throw new ArgumentOutOfRangeException(nameof(space), $"key space {(byte)space}: must be from 1 to "
-            + $"{(byte)KeySpace.Delivery} or from {(byte)KeySpace.Numbered} to {(byte)Databases.LastSpace}");
+            + $"{(byte)KeySpace.Outbox} or from {(byte)KeySpace.Numbered} to {(byte)Databases.LastSpace}");
 
     [DoesNotReturn]
     private static void ThrowTooLong(string what, int bytes, int bytesMax) =>

@@ -62,8 +62,15 @@ internal sealed class Replicas
         _entry.ResetWrittenCount();
         if (!Leader.TryEncodeExpiry(NowMs, keysMax, _entry))
             return false;
-        Apply(null);
+        Apply(waiting: null);
         return true;
+    }
+
+    public void Apply(byte[] entry)
+    {
+        _entry.ResetWrittenCount();
+        _entry.Write(entry);
+        Apply(waiting: null);
     }
 
     public void RestartFollower() => Follower = new(Follower.Store, Follower.ClockMs);

@@ -55,6 +55,7 @@ public static class RequiredCounts
         "transactions: locked before they ran", "transactions: expired leases checked",
         "transactions: watches that held", "transactions: watches that failed",
         "transactions: locked keys read after a decision", "backups: cuts checked", "backups: cuts that failed",
+        "changes: streams checked", "changes: increments checked", "changes: resyncs",
         .. SignalKinds.Readers.Select(reader => $"pipeline order: checked for {reader.Name}"),
         .. OnBothPorts("GET", "MGET", "SET", "GETSET", "MSET", "PSETEX", "EXEC", "EVAL", "RPUSH", "BLPOP"),
     ];

@@ -13,6 +13,9 @@ public sealed record RunPlan(int Seed)
     /// <summary>Whether the controller runs its jobs. They replace the random moves and changes of members.</summary>
     public bool WithJobs { get; init; }
 
+    /// <summary>Whether a change stream captures some counters.</summary>
+    public bool WithChanges => Seed % 3 != 0;
+
     /// <summary>Whether one link after the other is cut, so that the other faults meet relayed connections.</summary>
     public bool CutsLinks => Seed % 20 is 7 or 16 or 17;
 

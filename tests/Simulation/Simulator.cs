@@ -41,6 +41,7 @@ public sealed class Simulator
     private readonly SignalPlan _signals;
     private readonly TransactionPlan _transactions;
     private readonly QueueClient _queue;
+    private readonly ChangePlan _changes;
     private readonly List<SimulatedClient> _clients;
 
     private Simulator(SimulatedWorld world, RunPlan plan)
@@ -65,6 +66,7 @@ public sealed class Simulator
         _signals = new SignalPlan(_cluster);
         _transactions = new TransactionPlan(_cluster);
         _queue = new QueueClient(_cluster, $"jobs-{plan.Seed % 16}");
+        _changes = new ChangePlan(_cluster) { Stopping = !plan.WithChanges };
         _moves = new MovePlan(_cluster);
         _reshards = new ReshardPlan(_cluster);
         _probe = new KeyProbe(_cluster, _draw, NewProbe(Clients + 2), NewProbe(Clients + 3));
@@ -203,6 +205,7 @@ public sealed class Simulator
         _signals.Start();
         _transactions.Start();
         _queue.Start();
+        _changes.Start();
         _world.Events.RunUntil(_safetyMicros);
         _world.Note("all faults end");
         if (_withFaults)
@@ -213,7 +216,7 @@ public sealed class Simulator
         _jobs?.Stop();
         _archive?.Heal();
         _probe.IsOver = _counters.Stopping = _pipelines.Stopping = _transactions.Stopping = _queue.Stopping = true;
-        _signals.Stopping = true;
+        _signals.Stopping = _changes.Stopping = true;
         foreach (var client in _clients)
             client.Stopping = true;
         ComeToRest();
@@ -222,6 +225,7 @@ public sealed class Simulator
         ReadEverything();
         _pipelines.ReadEverything();
         _transactions.Check();
+        _changes.Check();
         CheckExpiry();
         // A job can come back only after its timeout, which is too long to wait for in every run.
         var drainMicros = _withFaults && _world.Seed % 8 == 0 ? Deliveries.TimeoutMs * 1_500 : 0;
@@ -255,7 +259,8 @@ public sealed class Simulator
         while (_world.NowMicros < deadline)
         {
             _world.Events.RunUntil(_world.NowMicros + LookMicros);
-            missing = _counters.IsIdle && _pipelines.IsIdle && _signals.IsIdle && _clients.All(client => client.IsIdle)
+            missing = _counters.IsIdle && _pipelines.IsIdle && _signals.IsIdle && _changes.IsIdle
+                && _clients.All(client => client.IsIdle)
                 ? _membership?.Missing ?? _jobs?.Missing ?? _transactions.Missing ?? convergence.Missing()
                 : "clients wait for answers";
             if (missing is null)

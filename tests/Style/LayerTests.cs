@@ -16,7 +16,7 @@ public class LayerTests
         "Hosting",
         .. Layer("Interfaces", "Integrations", "Admin", "Server", "Users"),
         .. Layer("Control", "Archive", "Recovery", "Scaling", "Balancing", "Migration", "Consensus", "Scrubbing"),
-        .. Layer("Coordination", "Transactions", "Forwarding", "Eviction", "Cluster", "Questions"),
+        .. Layer("Coordination", "Changes", "Transactions", "Forwarding", "Eviction", "Cluster", "Questions"),
         .. Layer("ClusterState", "Metadata", "Events"),
         .. Layer(
             "Shards", "Backup", "Serving", "Replication", "Requests", "Channels", "Tenants", "Telemetry", "Routing"),

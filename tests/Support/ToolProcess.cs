@@ -99,18 +99,22 @@ internal sealed class ToolProcess : IAsyncDisposable
         return new ToolResult(_process.ExitCode, Output, Errors);
     }
 
+    public Task KillAsync()
+    {
+        _exit.Expect();
+        _process.Kill(entireProcessTree: true);
+        // To wait for a process is to wait for the end of its output, which any child of it can keep open.
+        return WaitAsync(Waiting.EndTimeout);
+    }
+
     public async ValueTask DisposeAsync()
     {
         AppDomain.CurrentDomain.ProcessExit -= OnTestsEnd;
         using (_process)
         {
             _exit.Check();
-            if (_process.HasExited)
-                return;
-            _exit.Expect();
-            _process.Kill(entireProcessTree: true);
-            // To wait for a process is to wait for the end of its output, which any child of it can keep open.
-            await WaitAsync(Waiting.EndTimeout);
+            if (!_process.HasExited)
+                await KillAsync();
         }
     }
 

@@ -132,6 +132,8 @@ internal sealed class RestoreTarget : IAsyncDisposable
 
     public IAsyncEnumerable<KvBytes> ScanAsync(CancellationToken stop) => _client.ScanAsync(cancellationToken: stop);
 
+    public ChangeStream Changes(string name) => _client.Changes(name);
+
     /// <summary>For a command without keys that may be repeated.</summary>
     public ValueTask<RespReply> ExecuteAnywhereAsync(KvBytes[] words, CancellationToken stop) =>
         _client.ExecuteAsync(WithoutKeys(words), null, stop);

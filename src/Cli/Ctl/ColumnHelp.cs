@@ -54,6 +54,14 @@ internal static class ColumnHelp
             ("stored, quota", "The size of one replica of its databases, and its limit."),
             ("full at", "When the data is expected to reach the quota."),
         ],
+        ["changes"] =
+        [
+            ("size, limit", "The size of one replica of all partitions, and the size beyond which they are trimmed."),
+            ("backlog, delay", "The changes that have not reached the stream yet, and the age of the oldest."),
+            ("lag, oldest", "The entries that a group has not read or acknowledged, and the age of the oldest."),
+            ("of limit", "The share of the size limit or the retention that the lag takes."),
+            ("missed", "The entries that were trimmed before the group read them."),
+        ],
         ["migrations"] =
         [
             ("kind", "A leader transfer copies no data. The other kinds move, add or remove a replica."),

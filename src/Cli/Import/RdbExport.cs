@@ -6,19 +6,12 @@ using ShardStore.Storage;
 
 namespace ShardStore.Cli.Import;
 
-internal enum RdbFormat
-{
-    Redis,
-    Valkey,
-}
-
 /// <summary>Converts a backup into an RDB file. It has the format of Redis 7.0, which Valkey also loads, unless a hash
 /// has fields with a TTL. Those need the format of Redis 7.4 or of Valkey 9.</summary>
 internal sealed class RdbExport(Stream output, RdbFormat format, bool dropsFieldTtls, WorkProgress progress)
     : IRecordVisitor
 {
     private const int RecordsPerStep = 2048;
-    private const int Valkey9 = 80;
     private const int FilterBytesMax = 500 << 20;
 
     private readonly List<StoredCollection> _collections = [];
@@ -86,7 +79,7 @@ internal sealed class RdbExport(Stream output, RdbFormat format, bool dropsField
     private void WriteHeader()
     {
         output.Position = 0;
-        output.Write(Encoding.ASCII.GetBytes(HasFieldTtls && format == RdbFormat.Valkey ? $"VALKEY{Valkey9:D3}"
+        output.Write(Encoding.ASCII.GetBytes(HasFieldTtls && format == RdbFormat.Valkey ? $"VALKEY{FieldTtls.Valkey9:D3}"
             : $"REDIS{(HasFieldTtls ? DumpFormat.Redis74 : DumpFormat.Redis70):D4}"));
     }
 
@@ -120,11 +113,7 @@ internal sealed class RdbExport(Stream output, RdbFormat format, bool dropsField
 
     private void Write(int database, RdbRecord record)
     {
-        if (record.Type == RdbType.ExpiringHash && (dropsFieldTtls || format == RdbFormat.Valkey))
-        {
-            var type = dropsFieldTtls ? RdbType.Hash : RdbType.ValkeyExpiringHash;
-            record = record with { Type = type, Value = record.Visit(new HashWriter(type, _nowMs)).Encode() };
-        }
+        record = FieldTtls.Convert(record, format, dropsFieldTtls, _nowMs);
         if (!record.ExistsAt(_nowMs))
             return;
         var head = new RdbWriter();
@@ -145,29 +134,5 @@ internal sealed class RdbExport(Stream output, RdbFormat format, bool dropsField
         HasFieldTtls |= record.Type is RdbType.ExpiringHash or RdbType.ValkeyExpiringHash;
         NeedsModules |= record.Type == RdbType.Module;
         KeyCount++;
-    }
-
-    private sealed class HashWriter(RdbType type, long nowMs) : RdbVisitor
-    {
-        private readonly RdbWriter _fields = new();
-        private ulong _count;
-
-        public override void OnField(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, long expireAtMs)
-        {
-            if (expireAtMs != 0 && expireAtMs <= nowMs)
-                return;
-            _fields.WriteString(name);
-            _fields.WriteString(value);
-            if (type == RdbType.ValkeyExpiringHash)
-                _fields.WriteInt64(expireAtMs == 0 ? -1 : expireAtMs);
-            _count++;
-        }
-
-        public byte[] Encode()
-        {
-            var count = new RdbWriter();
-            count.WriteLength(_count);
-            return _count == 0 ? [] : [.. count.Written, .. _fields.Written];
-        }
     }
 }

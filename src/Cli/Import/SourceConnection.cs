@@ -15,6 +15,9 @@ namespace ShardStore.Cli.Import;
 /// <summary>How to log in to the source. It is not a record, because that would print the password.</summary>
 internal sealed class SourceAccess
 {
+    /// <summary>An export uses the same connections for its target.</summary>
+    public string Role { get; init; } = "source";
+
     public string User { get; init; } = "";
     public string? Password { get; init; }
     public bool IsSecure { get; init; }
@@ -27,7 +30,7 @@ internal sealed class SourceAccess
 
 /// <summary>A connection to Redis or Valkey. Replication and transactions need one of their own, which the client SDK
 /// does not offer. Every failure is an <see cref="IOException"/>.</summary>
-internal sealed class SourceConnection(NodeAddress address, Stream stream) : IDisposable
+internal sealed class SourceConnection(string name, Stream stream) : IDisposable
 {
     private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(10);
 
@@ -61,7 +64,7 @@ internal sealed class SourceConnection(NodeAddress address, Stream stream) : IDi
                 await secure.AuthenticateAsClientAsync(options, stop).WaitAsync(s_connectTimeout, stop);
                 stream = secure;
             }
-            var connection = new SourceConnection(address, stream);
+            var connection = new SourceConnection($"the {access.Role} {address}", stream);
             if (access.Password is { } password)
                 await connection.LogInAsync(access.User, password, stop);
             // With TLS 1.3, a client learns only from its first read that its certificate was rejected.
@@ -75,14 +78,15 @@ internal sealed class SourceConnection(NodeAddress address, Stream stream) : IDi
             socket.Dispose();
             var reason = failure.GetBaseException().Message.TrimEnd('.');
             if (access is { IsSecure: true, Certificate: null } && failure is not (SocketException or BackupException))
-                reason += "; if it requires a client certificate, use --source-cert-file and --source-key-file";
-            throw new IOException($"could not connect to the source {address}: {reason}", failure);
+                reason += $"; if it requires a client certificate, use --{access.Role}-cert-file and "
+                    + $"--{access.Role}-key-file";
+            throw new IOException($"could not connect to the {access.Role} {address}: {reason}", failure);
         }
     }
 
     public async Task<RespReply> CallAsync(KvBytes[] command, CancellationToken stop) =>
         (await PipelineAsync([command], stop))[0] is var reply && reply.IsError
-            ? throw new BackupException($"the source {address} refused {command[0]}: {reply.Text}") : reply;
+            ? throw new BackupException($"{name} refused {command[0]}: {reply.Text}") : reply;
 
     /// <summary>The replies may be errors.</summary>
     public async Task<List<RespReply>> PipelineAsync(IReadOnlyList<KvBytes[]> commands, CancellationToken stop)
@@ -139,7 +143,7 @@ internal sealed class SourceConnection(NodeAddress address, Stream stream) : IDi
                 isDone = consume(ref input);
                 _input.AdvanceTo(input.Start, isDone ? input.Start : input.End);
                 if (read.IsCompleted && !isDone)
-                    throw new IOException($"the source {address} closed the connection");
+                    throw new IOException($"{name} closed the connection");
             }, stop);
         }
     }
@@ -169,11 +173,11 @@ internal sealed class SourceConnection(NodeAddress address, Stream stream) : IDi
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
-            throw new IOException($"the source {address} did not respond for {s_timeout.TotalSeconds} s");
+            throw new IOException($"{name} did not respond for {s_timeout.TotalSeconds} s");
         }
         catch (RespReplyFormatException malformed)
         {
-            throw new BackupException($"the source {address} does not use the Redis protocol: {malformed.Message}");
+            throw new BackupException($"{name} does not use the Redis protocol: {malformed.Message}");
         }
     }
 }

@@ -43,7 +43,7 @@ internal sealed class SourceServer(NodeAddress address, SourceAccess access) : I
         if (!report.Contains("cluster_enabled:1", StringComparison.Ordinal))
             return [new(address, access) { HasExpireTime = hasExpireTime, HasFieldTtls = hasFieldTtls }];
         var ranges = (await first.CallAsync(["CLUSTER", "SLOTS"], stop)).Items.ToArray();
-        return ranges is [] ? throw new BackupException($"the cluster of the source {address} has no slots") :
+        return ranges is [] ? throw new BackupException($"the cluster of the {access.Role} {address} has no slots") :
         [
             .. ranges.Select(range => range.Items.ToArray()).GroupBy(
                 range => new NodeAddress(
@@ -130,14 +130,14 @@ internal sealed class SourceServer(NodeAddress address, SourceAccess access) : I
 
     private List<RespReply> Checked(List<RespReply> replies) =>
         replies.FindIndex(reply => reply.IsError) is >= 0 and var at
-            ? throw new BackupException($"the source {address} refused a read: {replies[at].Text}") : replies;
+            ? throw new BackupException($"the {access.Role} {address} refused a read: {replies[at].Text}") : replies;
 
     /// <summary>For commands that do not depend on the database.</summary>
     public Task<List<RespReply>> PipelineAsync(KvBytes[][] commands, CancellationToken stop) =>
         PipelineAsync(_selected, commands, stop);
 
     /// <summary>Tries a new connection once, because the source may have closed an idle one.</summary>
-    private async Task<List<RespReply>> PipelineAsync(ulong database, KvBytes[][] commands, CancellationToken stop)
+    public async Task<List<RespReply>> PipelineAsync(ulong database, KvBytes[][] commands, CancellationToken stop)
     {
         try
         {

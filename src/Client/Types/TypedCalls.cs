@@ -28,6 +28,11 @@ public static class TypedCalls
     public static StreamKey Stream(this ShardStoreClient client, KvBytes key, TimeSpan? deadline = null) =>
         new(client.CallsOn(key, deadline));
 
+    /// <summary>Refers to a change stream in the client's database. One with several partitions needs a number.
+    /// </summary>
+    public static ChangeStream Changes(this ShardStoreClient client, string name, int? partition = null) =>
+        new(client.CallsOn(partition is { } number ? $"changes:{name}:{number}" : $"changes:{name}", deadline: null));
+
     /// <summary>Refers to a HyperLogLog.</summary>
     public static HyperLogLogKey HyperLogLog(this ShardStoreClient client, KvBytes key, TimeSpan? deadline = null) =>
         new(client.CallsOn(key, deadline));

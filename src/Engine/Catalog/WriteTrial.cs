@@ -19,6 +19,7 @@ public static class WriteTrial
         var context = new ShardContext(keys, seed: 0, ShardStateMachine.ValueBytesMax)
         {
             IsTrial = true,
+            Outboxes = machine.Outboxes,
             Level = request.Level,
             MemoryBytesMax = request.MemoryBytesMax,
             Reply = request.Reply,

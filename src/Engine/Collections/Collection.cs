@@ -14,7 +14,7 @@ internal sealed class Collection
     /// <summary>Every element must fit into a request, so that a backup can be restored.</summary>
     public const int ElementBytesMax = 29 << 20;
 
-    public const int TreesMax = 6;
+    public const int TreesMax = 7;
     public const int CountersMax = 8;
 
     private const int HeaderBytesMax = (7 + CountersMax) * Varint.BytesMax;

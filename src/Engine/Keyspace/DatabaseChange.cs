@@ -19,12 +19,17 @@ internal readonly record struct DatabaseChange(int Database, int Other)
     public void Store(Keyspace keys)
     {
         var hasDeliveries = Deliveries.Follow(keys, this);
+        var (outboxes, database) = (keys.Capture?.Outboxes, Database);
+        var hasOtherChanges = outboxes?.All.Any(outbox => !outbox.Concerns(database)) == true;
         if (Other != None)
             Swap(keys);
-        else if (!hasDeliveries && keys.Store.CountOf(Database).Keys == keys.Store.KeyCount)
+        else if (!hasDeliveries && !hasOtherChanges && keys.Store.CountOf(Database).Keys == keys.Store.KeyCount)
             keys.ClearNow();
         else
             DeleteKeys(keys);
+        outboxes?.Drop(Database);
+        if (Other != None)
+            outboxes?.Drop(Other);
     }
 
     /// <summary>A swap alone need not change the content hash, by which a backup recognizes an unchanged shard.

@@ -23,8 +23,10 @@ public static class EvictCommand
             var seen = KeyVersion.Of(Token.Integer(arguments[i + 1]));
             using var selection = context.Keys.Select(seen.Database);
             var version = context.Keys.VersionOf(arguments[i]);
-            if (version == 0 || version != seen.Version || context.Intents?.HolderOf(arguments[i]) is not null)
+            if (version == 0 || version != seen.Version || context.Intents?.HolderOf(arguments[i]) is not null
+                || context.Outboxes?.IsDestination(seen.Database, arguments[i]) == true)
                 continue;
+            context.Keys.Capture?.BeforeChange(seen.Database, arguments[i], isEviction: true);
             context.Keys.DeleteLastRead(arguments[i]);
             context.Notify(KeyEventKinds.Evicted, "evicted"u8, arguments[i]);
             count++;

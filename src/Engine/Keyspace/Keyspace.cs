@@ -42,6 +42,9 @@ public sealed class Keyspace : KeyReader
     /// <inheritdoc cref="Abandoned"/>
     internal DeletionRecorder? Recorder { get; set; }
 
+    /// <summary>Is set only on a replica that has a change stream.</summary>
+    internal ChangeCapture? Capture { get; set; }
+
     /// <summary>Is set if the records were fetched from several shards.</summary>
     internal TransactionRun? Transaction { get; init; }
 
@@ -120,10 +123,12 @@ public sealed class Keyspace : KeyReader
         Recorder?.BeforeClear(Version);
         Buffer.Clear(Version);
         Abandoned?.OnClear();
+        Capture?.Outboxes.OnCleared();
     }
 
     internal void DeleteLastRead(ReadOnlySpan<byte> key)
     {
+        Capture?.BeforeChange(Database, key);
         Recorder?.OnDeleted(Database, key, RecordTag.VersionOf(Record.Sequence));
         Buffer.Delete(Space, key, Version);
         if (Record.Type != KeyType.String)
@@ -133,6 +138,7 @@ public sealed class Keyspace : KeyReader
     internal void Put(
         ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, KeyType type, bool countsAsNew = false)
     {
+        Capture?.BeforeChange(Database, key);
         NotifyOfPrevious(key, countsAsNew);
         if (Buffer.Exchange(new(Space, RecordTag.Add((byte)type, Version), expireAtMs), key, value, _before))
             Abandon(key, _before);
@@ -140,13 +146,20 @@ public sealed class Keyspace : KeyReader
     }
 
     internal void PutRecord(
-        KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, KeyType type = default) =>
+        KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, KeyType type = default)
+    {
+        if (space.Kind == KeySpace.User)
+            Capture?.BeforeChange(space.Database, key);
         Buffer.Put(space, key, value, expireAtMs, RecordTag.Add((byte)type, Version));
+    }
 
     internal void DeleteRecord(KeySpace space, ReadOnlySpan<byte> key)
     {
         if (space.Kind == KeySpace.User)
+        {
+            Capture?.BeforeChange(space.Database, key);
             Recorder?.OnDeleted(space.Database, key, Version);
+        }
         Buffer.Delete(space, key, Version);
     }
 

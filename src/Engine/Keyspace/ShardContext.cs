@@ -28,6 +28,9 @@ public sealed class ShardContext(Keyspace keys, int seed, int valueBytesMax) : R
     /// <summary>Null unless the context belongs to a replica.</summary>
     internal ShardIntents? Intents { get; init; }
 
+    /// <summary>Those of the replica, also while its writes are only tried.</summary>
+    internal Outboxes? Outboxes { get; init; }
+
     /// <summary>The context belongs to a <see cref="WriteTrial"/> or a <see cref="TransactionRun"/>.</summary>
     internal bool IsTrial { get; init; }
 

@@ -30,7 +30,7 @@ public sealed class CopyScan(IKeyValueStore store, ShardRange range) : IRecordMi
         foreach (var (space, key) in _unread)
         {
             if (store.TryRead(space, key, _record))
-                _batch.Put(space, key, _record.Value, _record.ExpireAtMs, _record.Sequence);
+                Add(space, key, _record.Value, _record.ExpireAtMs, _record.Sequence);
         }
         _unread.Clear();
         _record.Release();
@@ -47,12 +47,13 @@ public sealed class CopyScan(IKeyValueStore store, ShardRange range) : IRecordMi
     public void Put(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
     {
         if (Wants(space, key) && HasRoom())
-            _batch.Put(space, key, value, expireAtMs, sequence);
+            Add(space, key, value, expireAtMs, sequence);
     }
 
     public void Delete(KeySpace space, ReadOnlySpan<byte> key)
     {
-        if (Wants(space, key) && HasRoom())
+        ReadOnlySpan<byte> value = [];
+        if (Wants(space, key) && HasRoom() && TryNarrow(space, ref key, ref value))
             _batch.Delete(space, key);
     }
 
@@ -68,6 +69,15 @@ public sealed class CopyScan(IKeyValueStore store, ShardRange range) : IRecordMi
         if (Wants(space, key))
             _unread.Add((space, key.ToArray()));
     }
+
+    private void Add(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
+    {
+        if (TryNarrow(space, ref key, ref value))
+            _batch.Put(space, key, value, expireAtMs, sequence);
+    }
+
+    private bool TryNarrow(KeySpace space, ref ReadOnlySpan<byte> key, ref ReadOnlySpan<byte> value) =>
+        space != KeySpace.Outbox || OutboxRecord.TryNarrow(range, ref key, ref value);
 
     private bool HasRoom() => !(IsOutdated |= PendingBytes > PendingBytesMax);
 

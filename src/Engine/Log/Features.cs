@@ -192,6 +192,9 @@ public static class Features
     public static Feature BulkLoads { get; } = new(
         CommandLevel.Release15, "Restores and imports write many keys at once, and restore collections exactly.");
 
+    public static Feature ChangeStreams { get; } = new(
+        CommandLevel.Release15, "The changes of keys can be captured into streams, and exported to another server.");
+
     public static ImmutableArray<Feature> All { get; } =
     [
         .. typeof(Features).GetProperties(BindingFlags.Public | BindingFlags.Static)

@@ -6,7 +6,8 @@ namespace ShardStore.Engine;
 /// <summary>Decides which of the shards of a split a record belongs to.</summary>
 public static class RecordSlots
 {
-    /// <summary>The record belongs to every child, because a retried write may go to any of them.</summary>
+    /// <summary>The record belongs to every child, because a retried write may go to any of them. Of an
+    /// <see cref="OutboxRecord"/>, each gets its own part.</summary>
     public const int Every = -1;
 
     /// <summary>The record describes the shard itself, and stays behind.</summary>
@@ -17,6 +18,7 @@ public static class RecordSlots
     {
         KeySpace.User or KeySpace.Deadline => HashSlot.Of(key),
         KeySpace.Page => CollectionId.OfKey(key).Slot,
+        KeySpace.Outbox => Every,
         KeySpace.Delivery => Deliveries.SlotOf(key),
         KeySpace.Session => key.SequenceEqual(ShardLifecycle.Key) || ShardIntents.IsKey(key)
             || key.SequenceEqual(DatabaseChange.LastSwapKey) ? None : Every,

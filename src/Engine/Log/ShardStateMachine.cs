@@ -24,6 +24,7 @@ public sealed class ShardStateMachine
     private readonly RespWriter _unseen = new() { Budget = ReplyBudget.None };
     private readonly EntryTime _time = new();
     private RoundLedger? _ledger;
+    private ChangeCapture? _capture;
     private int[] _ends = new int[16];
     // Of an entry that is applied in several calls: its commands that are done, and up to where the reads among the
     // requests are served.
@@ -43,7 +44,12 @@ public sealed class ShardStateMachine
         ClockMs = clockMs;
         Abandoned = new AbandonedPages(store);
         Intents = new ShardIntents(store);
-        _context = new(new Keyspace(store) { Abandoned = Abandoned }, seed, ValueBytesMax) { Intents = Intents };
+        Outboxes = new Outboxes(store);
+        _context = new(new Keyspace(store) { Abandoned = Abandoned }, seed, ValueBytesMax)
+        {
+            Intents = Intents,
+            Outboxes = Outboxes,
+        };
         _context.Keys.Recorder = new DeletionRecorder(store, _context.Keys.Budget);
         _deletions = store.Deletions;
         _steps = new BoundedSteps(_context);
@@ -59,6 +65,8 @@ public sealed class ShardStateMachine
     public AbandonedPages Abandoned { get; }
 
     public ShardIntents Intents { get; }
+
+    public Outboxes Outboxes { get; }
 
     /// <summary>Receives the keyspace notifications of the entries that this replica proposed.</summary>
     public IKeyEvents? Events { get => _context.NodeEvents; set => _context.NodeEvents = value; }
@@ -120,17 +128,19 @@ public sealed class ShardStateMachine
         {
             ClockMs = Math.Max(ClockMs, Lifecycle.Open(index, payload));
             Abandoned.Reset();
+            Outboxes.Load();
         }
         if (kind == ShardEntryKind.Seal)
             Lifecycle.Seal(index, payload, VersionAt(index));
         if (kind == ShardEntryKind.VersionFloor)
-            Lifecycle.RaiseVersions(index, payload, VersionAt(index));
+            RaiseVersions(index, payload);
         if (kind is ShardEntryKind.Open or ShardEntryKind.VersionFloor || !Lifecycle.IsServing)
             return true;
         var reader = new EntryReader(index, payload);
         ClockMs = Math.Max(ClockMs, reader.ClockMs);
         _context.Keys.NowMs = ClockMs;
         _context.Keys.Version = VersionAt(index);
+        Outboxes.Entry = new OutboxEntry(_context.Keys.Buffer, VersionAt(index), ClockMs);
         // Only the node that proposed it tells: once, and after a majority has it.
         _context.Keys.Events = waiting is null ? null : Events;
         (_context.Keys.Buffer.Watcher, _writer) = (Events?.Watcher, 0);
@@ -143,12 +153,23 @@ public sealed class ShardStateMachine
         if (!isWhole)
             return false;
         reader.ExpectEnd();
+        Outboxes.CloseChunks();
         _context.ReleaseBuffers();
         _unseen.Clear();
         return true;
     }
 
     public ulong VersionAt(ulong index) => Lifecycle.VersionBase + (index << OrdinalBits);
+
+    /// <summary>A forced recovery ends with this entry, and may have undone changes that a stream already has.
+    /// </summary>
+    private void RaiseVersions(ulong index, ReadOnlySpan<byte> payload)
+    {
+        Lifecycle.RaiseVersions(index, payload, VersionAt(index));
+        Outboxes.Entry = new OutboxEntry(_context.Keys.Buffer, VersionAt(index), ClockMs);
+        if (Lifecycle.IsServing)
+            Outboxes.DropAll();
+    }
 
     private bool ApplyCommands(
         ref EntryReader reader, ulong index, IReadOnlyList<Invocation>? waiting, Func<bool>? isOutOfTime)
@@ -232,14 +253,22 @@ public sealed class ShardStateMachine
     private bool TryExecute(scoped in CommandStep step, WriteTicket ticket, bool isOnLoop)
     {
         if (ticket.IsNone)
-            return _steps.TryRun(step, isOnLoop);
+            return TryWrite(step, isOnLoop);
         if (!(_ledger ??= new RoundLedger(_context)).Admit(ticket, _context.Reply))
             return true;
         _context.KeepReply(RoundLedger.KeptBytesMax);
-        if (!_steps.TryRun(step, isOnLoop))
+        if (!TryWrite(step, isOnLoop))
             return false;
         _ledger.Record(ticket, _context.Reply.IsDropped ? [] : _context.Reply.Written);
         return true;
+    }
+
+    private bool TryWrite<TStep>(scoped in TStep step, bool isOnLoop) where TStep : IEntryStep, allows ref struct
+    {
+        var capture = _context.Keys.Capture = Outboxes.All.Length == 0 ? null : _capture ??= new ChangeCapture(_context);
+        var isDone = _steps.TryRun(step, isOnLoop);
+        capture?.EndCommand(isDone);
+        return isDone;
     }
 
     /// <summary>Those up to the next write. False when time is over.</summary>
@@ -287,7 +316,7 @@ public sealed class ShardStateMachine
                 continue;
             // A step may create a collection, whose ID must not depend on where this replica has paused.
             _context.Keys.Version = VersionAt(index) + (uint)i;
-            if (!_steps.TryRun(new ExpiryStep(space, key, reader.Count), isOnLoop: isOutOfTime is not null))
+            if (!TryWrite(new ExpiryStep(space, key, reader.Count), isOnLoop: isOutOfTime is not null))
             {
                 _doneOfEntry = i;
                 return false;

@@ -26,6 +26,7 @@ public sealed class ScriptBatch
         _context = new ShardContext(new Keyspace(machine.Store), seed, ShardStateMachine.ValueBytesMax)
         {
             Intents = machine.Intents,
+            Outboxes = machine.Outboxes,
             NodeEvents = machine.Events,
         };
         _run = new ScriptRun(_context);

@@ -45,6 +45,7 @@ internal static class StreamCommands
             context.Reply.WriteNull();
             return;
         }
+        ThrowIf(stream.Positions.Exist, ChangeDestination.ReadOnlyError);
         var (producers, message) = (new StreamProducers(stream.Collection), identity?.MessageOf(fields) ?? 0);
         if (identity is not null && producers.Find(identity.Value.Producer, message, context.NowMs) is { } original)
         {
@@ -120,6 +121,7 @@ internal static class StreamCommands
         }
         var stream = StreamValue.Open(context, arguments[1]);
         ThrowIf(!stream.Exists, RespErrorText.NoSuchKey);
+        ThrowIf(stream.Positions.Exist, ChangeDestination.ReadOnlyError);
         ThrowIf(stream.RankAfter(last) < stream.Count,
             "ERR The ID specified in XSETID is smaller than the target stream top item");
         ThrowIf(added < stream.Count,

@@ -12,7 +12,8 @@ namespace ShardStore.Engine;
 /// pending    group, ID           -> the consumer, the time of the last delivery and the number of deliveries
 /// owned      consumer, ID        -> nothing
 /// </code>
-/// From level 4 on, <see cref="IdleIndex"/> and <see cref="StreamProducers"/> use two more trees.</summary>
+/// From level 4 on, <see cref="IdleIndex"/> and <see cref="StreamProducers"/> use two more trees, and
+/// <see cref="StreamPositions"/> has the last one.</summary>
 internal readonly struct StreamValue(Collection collection)
 {
     /// <summary>The default of stream-node-max-entries in Redis, which trims and dumps in such blocks.</summary>
@@ -27,6 +28,7 @@ internal readonly struct StreamValue(Collection collection)
     public long BlockCount => (Count + BlockEntries - 1) / BlockEntries;
     public CountedTree Entries => collection.Elements;
     public TreeSection Groups => Names(0);
+    public StreamPositions Positions => new(collection);
 
     public StreamId LastId { get => IdIn(0); set => PutId(0, value); }
     public StreamId MaxDeletedId { get => IdIn(4); set => PutId(4, value); }
@@ -72,6 +74,11 @@ internal readonly struct StreamValue(Collection collection)
             Varint.Write(encoded, ref at, fields.LengthOf(i));
             fields[i].CopyTo(encoded[at..]);
         }
+        Append(id, encoded);
+    }
+
+    public void Append(StreamId id, ReadOnlySpan<byte> encoded)
+    {
         Entries.Set(id.Encode(stackalloc byte[StreamId.Bytes]), encoded);
         LastId = id;
         AddedCount++;

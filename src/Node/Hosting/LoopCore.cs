@@ -1,5 +1,6 @@
 using ShardStore.Engine;
 using ShardStore.Node.Control.Scrubbing;
+using ShardStore.Node.Coordination.Changes;
 using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Coordination.Transactions;
 using ShardStore.Node.Shards.Backup;
@@ -49,6 +50,8 @@ public sealed class LoopCore
     internal RequestDispatcher Requests { get; init; } = null!;
 
     internal IntentRecovery Intents { get; init; } = null!;
+
+    internal LoopRelays Relays { get; init; } = null!;
 
     internal BackupCuts Cuts { get; init; } = null!;
 

@@ -1,9 +1,11 @@
 using System.Diagnostics;
 using ShardStore.Balancer;
+using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Archive;
 using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Control.Recovery;
+using ShardStore.Node.Coordination.Changes;
 using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Interfaces.Admin;
@@ -67,6 +69,13 @@ public sealed class NodeAdminSource : IAdminSource
     public ArchiveProgress? BackupProgress => _node.Core.Backup.Progress;
 
     public MajorityRecovery Recovery => _node.Core.Recovery;
+
+    public IReadOnlyList<ChangeStreamState> LatestChangeStreams => _node.Core.Changes.Latest;
+
+    public int DatabaseCount => _node.Resp.State.Live.DatabaseCount;
+
+    public Task<ChangeStreamState[]> SurveyAsync(ChangeDefinition[] definitions, CancellationToken cancellation) =>
+        HearAsync<ChangeStreamState[]>(done => _node.Core.Changes.Ask(definitions, done), ProposeTimeout, cancellation);
 
     public bool IsOpeningStores => _node.Core.Hosts.Unopened.Count > 0;
 

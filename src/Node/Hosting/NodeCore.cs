@@ -7,6 +7,7 @@ using ShardStore.Node.Control.Migration;
 using ShardStore.Node.Control.Recovery;
 using ShardStore.Node.Control.Scaling;
 using ShardStore.Node.Control.Scrubbing;
+using ShardStore.Node.Coordination.Changes;
 using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Coordination.Eviction;
 using ShardStore.Node.Coordination.Forwarding;
@@ -83,6 +84,7 @@ public sealed class NodeCore
         StorageQuotas.Attach(Hosts, Tenants);
         var tally = new LeaderTally();
         Loops = [.. Hosts.All.Select(host => NewLoop(host, founding, tally, legacy))];
+        Changes = new ChangeSurvey(Hosts, Metadata, [.. Loops.Select(loop => loop.Relays)]);
         _scrubs = new ScrubRounds(first, [.. Loops.Select(loop => loop.Scrub.Scrubber)]);
         if (founding.Controller is { } controller)
             (Balancing, Scaling) = controller.NewJobs(Metadata);
@@ -129,6 +131,7 @@ public sealed class NodeCore
     /// <summary>Null without <see cref="NodeFounding.Health"/>.</summary>
     internal HealthMonitor? Health { get; }
 
+    internal ChangeSurvey Changes { get; }
     internal ContinuousBackup Backup { get; }
     internal MajorityRecovery Recovery { get; }
 
@@ -157,8 +160,10 @@ public sealed class NodeCore
         var recovery = new IntentRecovery(Gateway.ForwarderOf(host.Options.Loop), Transactions.OpenCommits);
         host.Ticked += now => recovery.Tick(now, host.InspectedGroups);
         var log = host == Hosts.First ? new LogRepair(Hosts) : null;
-        return new LoopCore(new MetaLink(host, _records, Questions), Routing, founding, tally, log)
+        var meta = new MetaLink(host, _records, Questions);
+        return new LoopCore(meta, Routing, founding, tally, log)
         {
+            Relays = new LoopRelays(meta, Gateway.ForwarderOf(host.Options.Loop)),
             Requests = requests,
             Intents = recovery,
             Health = Health,
@@ -195,6 +200,7 @@ public sealed class NodeCore
         Balancing?.Tick(nowMicros);
         Scaling?.Tick(nowMicros);
         Backup.Tick(nowMicros);
+        Changes.Tick(nowMicros);
     }
 }
 

@@ -29,6 +29,7 @@ internal sealed class ApiWalkthrough(TestCluster cluster, ApiRecorder api)
         await ClusterAsync();
         await ScalingAsync();
         await TenantsAsync();
+        await ChangesAsync();
         await KeysAsync();
         await AccessAsync();
         await RecoveryAsync();
@@ -81,6 +82,14 @@ internal sealed class ApiWalkthrough(TestCluster cluster, ApiRecorder api)
         cluster.Decide();
         await api.GetAsync<IReadOnlyList<TenantView>>("tenants");
         await api.GetAsync<TenantView>("tenants/shop");
+    }
+
+    private async Task ChangesAsync()
+    {
+        var request = new ChangeStreamRequest { Match = "order:*", HasValues = true };
+        await api.CallAsync<ChangeStreamView>(Put, "changes/orders", request);
+        await api.GetAsync<IReadOnlyList<ChangeStreamView>>("changes");
+        await api.CallAsync<ChangeStreamView>(Delete, "changes/orders");
     }
 
     private async Task LoadAsync()

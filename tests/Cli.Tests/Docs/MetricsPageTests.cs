@@ -30,6 +30,7 @@ public sealed class MetricsPageTests
              "tenants":[{"name":"shop","users":["web"],"unitsMax":500,"databases":[1],"bytesMax":1000}]}
             """));
         cluster.Apply(new SetScaling(0, ScalingRecord.Empty));
+        cluster.Apply(new CreateChangeStream(new("orders")));
         for (var second = 0; second < 25; second++)
         {
             cluster.PassSecond(cluster.Telemetry.Nodes().Select(node => node.Utilization));

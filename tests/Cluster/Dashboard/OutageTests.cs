@@ -22,6 +22,7 @@ public sealed class OutageTests
         ["/balancing", @"Controller\s+n\d", "short of"],
         ["/workload", "Hot keys", "Slow log"],
         ["/tenants", "The policy defines no tenants"],
+        ["/changes", "There are no change streams"],
         ["/backups", @"Shards with a record\s+6 of 6", @"Newest restorable time\s+\d.* ago", @"Retention\s+7 d",
             @"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\s"],
         ["/events", "Bootstrapped cluster"],

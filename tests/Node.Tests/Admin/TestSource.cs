@@ -1,9 +1,11 @@
 using System.Text;
 using ShardStore.Balancer;
+using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Archive;
 using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Control.Recovery;
+using ShardStore.Node.Coordination.Changes;
 using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Interfaces.Admin;
@@ -23,6 +25,9 @@ namespace ShardStore.Node.Tests.Admin;
 /// <summary>One node of a <see cref="TestCluster"/>, as its admin server sees it.</summary>
 internal sealed class TestSource(TestCluster cluster, int node) : IAdminSource
 {
+    public IReadOnlyList<ChangeStreamState> LatestChangeStreams =>
+        [.. ChangeStreamLedger.CatalogOf(cluster.State.Cluster).Definitions.Select(StateOf)];
+
     public NodeOptions Options { get; } = TestCluster.OptionsOf($"n{node}");
     public int SelfNode => node;
 
@@ -161,4 +166,18 @@ internal sealed class TestSource(TestCluster cluster, int node) : IAdminSource
             Log = new LogFigures(4, 4096, 8192) { SyncMicrosP50 = 900, SyncMicrosP99 = 2_000 },
         };
     }
+
+    public Task<ChangeStreamState[]> SurveyAsync(ChangeDefinition[] definitions, CancellationToken cancellation) =>
+        Task.FromResult(Array.ConvertAll(definitions, StateOf));
+
+    private ChangeStreamState StateOf(ChangeDefinition definition) => new(
+        definition, [new(definition.Id) { Range = new(1, 0, 16383), IsConnected = true }],
+        [.. Enumerable.Range(0, definition.Partitions).Select(partition => new DestinationState(definition.Id, partition)
+        {
+            IsDefined = cluster.State.Cluster!.Changes?.Find(definition.Name) is not null,
+            Length = 5_000,
+            Bytes = 900_000,
+            LastSequence = 5_000,
+            Groups = [new("indexer", Lag: 12, AgeMs: 40, Missed: 0)],
+        })]);
 }

@@ -35,6 +35,8 @@ internal sealed class AdminApi(IReadOnlyList<string> endpoints) : IDisposable
 
     public Task<AlertView[]> AlertsAsync() => GetAsync<AlertView[]>("alerts");
 
+    public Task<ChangeStreamView[]> ChangeStreamsAsync() => GetAsync<ChangeStreamView[]>("changes");
+
     public Task<CostView> CostsAsync() => GetAsync<CostView>("costs");
 
     public Task<ModelView> ModelAsync() => GetAsync<ModelView>("model");

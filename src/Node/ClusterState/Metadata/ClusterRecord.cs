@@ -62,4 +62,8 @@ public sealed record ClusterRecord(
     /// <summary>Null until the first automatic scale operation.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ScalingRecord? Scaling { get; init; }
+
+    /// <summary>Null until the first change stream is created.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public Engine.ChangeCatalog? Changes { get; init; }
 }

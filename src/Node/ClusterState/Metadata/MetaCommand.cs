@@ -50,6 +50,8 @@ namespace ShardStore.Node.ClusterState.Metadata;
 [JsonDerivedType(typeof(SetBackup), "backup")]
 [JsonDerivedType(typeof(RecoverCluster), "recover")]
 [JsonDerivedType(typeof(SetScaling), "scaling")]
+[JsonDerivedType(typeof(CreateChangeStream), "create-changes")]
+[JsonDerivedType(typeof(DeleteChangeStream), "delete-changes")]
 public abstract record MetaCommand
 {
     /// <summary>A node exits when it applies a command that it does not know, so a command is proposed only if the

@@ -115,6 +115,8 @@ public sealed class MetaStateMachine : IGroupMachine
             FinalizeUpgrade upgrade => UpgradeLedger.Finalize(Change, upgrade),
             RecoverCluster recover => RecoveryLedger.Apply(Change, recover),
             SetBackup backup => Set(backup),
+            CreateChangeStream create => ChangeStreamLedger.Create(Change, create),
+            DeleteChangeStream delete => ChangeStreamLedger.Delete(Change, delete),
             SetScaling scaling => ScalingLedger.Apply(Change, scaling),
             LoadModel load => Load(load),
             MoveModel move => Move(move),

@@ -58,6 +58,8 @@ public sealed record MetaView
 
     public ScalingRecord Scaling { get; init; } = ScalingRecord.Empty;
 
+    public Engine.ChangeCatalog Changes { get; init; } = Engine.ChangeCatalog.Empty;
+
     public required ImmutableArray<EventRecord> Events { get; init; }
     /// <inheritdoc cref="ClusterRecord.Parameters"/>
     public IReadOnlyList<KeyValuePair<string, string>> Parameters { get; init; } = [];

@@ -89,7 +89,7 @@ internal static class RecoveryLedger
         long[] numbers =
         [
             cluster.Epoch, cluster.NextEvent, cluster.NextMigration, cluster.Recommendations, cluster.NumberFloor,
-            scaling.Version, state.Policy?.Version ?? 0, state.Reshards.LastId,
+            scaling.Version, state.Policy?.Version ?? 0, state.Reshards.LastId, cluster.Changes?.Version ?? 0,
         ];
         var seconds = Math.Clamp((change.NowMs - lostAfterMs) / 1000, 0, AgeSecondsMax) + MarginSeconds;
         var floor = numbers.Max() + (GrowthPerSecond * seconds);

@@ -63,6 +63,7 @@ public sealed class MetaGroup(
         InitialNodes = state.Cluster?.FoundingNodes ?? 0,
         Removed = state.Removed,
         Scaling = state.Cluster?.Scaling ?? ScalingRecord.Empty,
+        Changes = ChangeStreamLedger.CatalogOf(state.Cluster),
         Level = state.Level,
         FinalizedLevel = state.FinalizedLevel,
         HasAllInitialNodes = state.HasAllInitialNodes,

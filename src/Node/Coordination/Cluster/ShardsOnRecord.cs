@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Shards.Replication;
 
@@ -38,6 +39,11 @@ public sealed record ShardsOnRecord(
     /// <summary>A shard up to this id that is not on record is gone for good.</summary>
     public int LastShard { get; init; }
 
+    public ChangeCatalog Changes { get; init; } = ChangeCatalog.Empty;
+
+    /// <inheritdoc cref="ClusterRecord.Recoveries"/>
+    public int Recoveries { get; init; }
+
     public static ShardsOnRecord Of(MetaState state, int node) => state.Cluster is not { } cluster
         ? None
         : new ShardsOnRecord(
@@ -51,5 +57,7 @@ public sealed record ShardsOnRecord(
             Copies = MoveRecords.Purposes(state),
             Reshard = state.Reshards.Active,
             LastShard = state.LastShard,
+            Changes = ChangeStreamLedger.CatalogOf(cluster),
+            Recoveries = cluster.Recoveries,
         };
 }

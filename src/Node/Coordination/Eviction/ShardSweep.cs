@@ -123,7 +123,7 @@ internal sealed class ShardSweep(ReplicaHost host, ReplicaGroup group, EvictionC
         if (isKey && (policy.Order == EvictionOrder.None || (policy.IsVolatile && expireAtMs == 0)))
             return false;
         _creditBytes -= key.Length + valueBytes;
-        if (!isKey)
+        if (!isKey || group.Shard!.Commands.Outboxes.IsDestination(space.Database, key))
             return false;
         var use = coordinator.Accesses.Find(space.Database, key);
         _ratings.Add(ColdnessScale.Rate(policy.Order, use, (long)(_now.Version - version), expireAtMs - _now.Ms));

@@ -35,6 +35,7 @@ public enum ControlKind : byte
     EntryRates = 30,
     TraceTransactions = 31,
     AwaitCommits = 32,
+    ReportChanges = 33,
     ReleaseClients = 40,
     ReportTenants = 41,
     HasLightClients = 45,

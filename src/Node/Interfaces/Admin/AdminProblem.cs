@@ -42,6 +42,10 @@ internal sealed class AdminProblem(int status, string kind, string title, string
     public static AdminProblem UnknownTenant(string name, IEnumerable<string> known) => new(
         404, "unknown-tenant", "No such tenant", $"tenant '{name}': is not in the policy; tenants are {Listed(known)}");
 
+    public static AdminProblem UnknownChangeStream(string name, IEnumerable<string> known) => new(
+        404, "unknown-change-stream", "No such change stream",
+        $"'{name}': is not a change stream; change streams are {Listed(known)}");
+
     public static AdminProblem UnknownShard(string shard, ShardMap map)
     {
         var isRetired = int.TryParse(shard, NumberStyles.None, CultureInfo.InvariantCulture, out var id)

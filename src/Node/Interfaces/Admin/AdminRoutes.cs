@@ -129,8 +129,14 @@ internal sealed class AdminRoutes
     private static AdminRoute[] OfKeys(AdminContext context)
     {
         var keys = new KeyEndpoints(context);
+        var changes = new ChangeStreamEndpoints(context);
         return
         [
+            View("GET", $"{Api}/changes", "List the change streams with their lag.", changes.AllAsync),
+            Operate("PUT", $"{Api}/changes/{{name}}", "Create a change stream. This also requires the role backup.",
+                changes.CreateAsync),
+            Operate("DELETE", $"{Api}/changes/{{name}}", "Stop capturing changes. The stream's keys remain.",
+                changes.DeleteAsync),
             View("GET", $"{Api}/keys/hot", "List the most requested keys: ?limit=COUNT", keys.HotAsync)
                 with { WorksWithoutMajority = false },
             View("GET", $"{Api}/keys/big", "Scan the shards and list the biggest keys: ?limit=COUNT", keys.BigAsync)

@@ -60,7 +60,7 @@ internal static class AlertRules
         }
         foreach (var stall in Stalls(reading))
             yield return New("stall", Warning, EventText.Of(stall, reading.Names)) with { SinceUnixMs = stall.AtMs };
-        foreach (var alert in BackupAlerts.Of(reading))
+        foreach (var alert in BackupAlerts.Of(reading).Concat(ChangeStreamViews.Alerts(reading.ChangeStreams)))
             yield return alert;
         foreach (var alert in BalancingAlerts.Of(reading, round).Concat(ScalingViews.Alerts(reading, round?.Scaling)))
             yield return alert;

@@ -47,6 +47,10 @@ internal sealed class ClusterReading
     /// <inheritdoc cref="BackupStart.ProblemOf"/>
     public string? ConfiguredBackupProblem => BackupStart.ProblemOf(_source);
 
+    /// <inheritdoc cref="IAdminSource.LatestChangeStreams"/>
+    public IReadOnlyList<Contracts.ChangeStreamView> ChangeStreams =>
+        field ??= [.. _source.LatestChangeStreams.Select(Views.ChangeStreamViews.Of)];
+
     public string? ScalingProvider => _source.Options.Scaling.ProviderKind;
 
     public string? ScalingWaitsBecause => _source.ScalingWaitsBecause;

@@ -1,9 +1,11 @@
 using ShardStore.Balancer;
+using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Archive;
 using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Control.Recovery;
 using ShardStore.Node.Control.Scaling;
+using ShardStore.Node.Coordination.Changes;
 using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Interfaces.Admin.Contracts;
@@ -67,6 +69,15 @@ public interface IAdminSource
     ArchiveProgress? BackupProgress { get; }
 
     MajorityRecovery Recovery { get; }
+
+    /// <summary>As of a few seconds ago. Only the controller knows any.</summary>
+    IReadOnlyList<ChangeStreamState> LatestChangeStreams => [];
+
+    /// <summary>The setting <c>databases</c>.</summary>
+    int DatabaseCount => DatabaseCommands.DefaultCount;
+
+    /// <inheritdoc cref="ChangeSurvey.Ask"/>
+    Task<ChangeStreamState[]> SurveyAsync(ChangeDefinition[] definitions, CancellationToken cancellation);
 
     bool IsOpeningStores => false;
 

@@ -48,6 +48,11 @@ internal static class Runbook
             "A node has the setting `backup-to`, but cannot start that backup, or the backup has been stopped.",
             "Fix the problem that the alert names. The node tries again at least once a minute.",
             "To resume a stopped backup, run `ctl backup start --to REPOSITORY`. To end it, remove the setting."),
+        Entry("changeStreamBlocked", "A change stream cannot be written",
+            "Changes wait in their shards, because the stream's key holds another value, its database is full, or its "
+            + "shard is unavailable. A shard whose backlog exceeds the limit replaces it by a `resync` entry.",
+            "Run `ctl changes list`, and fix the problem that it reports. The stream then catches up by itself.",
+            "If there is no problem but the delay grows, create the stream again with more `--partitions`."),
         Entry("balancerFailing", "The balancer is failing",
             "At least three of the controller's rounds have failed with an internal error. A failed round starts no "
             + "move, repair, split or scaling operation. The alert ends when three rounds in a row succeed.",
@@ -95,6 +100,11 @@ internal static class Runbook
             "The tenant's data will reach its `bytesMax` within a day, or its demand will exceed its `unitsMax` within "
             + "the policy's horizon.",
             "Check `ctl tenants`. If the growth is intended, raise the quota with `ctl policy set FILE`."),
+        Entry("changeConsumerBehind", "A consumer of a change stream is falling behind",
+            "The lag of a consumer group takes more than half of the stream's retention or size. Entries beyond those "
+            + "limits are trimmed even if they have not been read, and the consumer must then scan the keys again.",
+            "Start the consumer, or make it faster. If it is no longer needed, remove it with `XGROUP DESTROY`.",
+            "If the stream's name begins with `export-`, resume `shardstore export`, or run `ctl changes delete`."),
         Entry("backupGap", "The continuous backup has a gap",
             "Log entries were deleted before they could be archived. Earlier and later times can be restored.",
             "Check `ctl events` and the nodes' logs for an outage of the repository. The alert ends after an hour."),

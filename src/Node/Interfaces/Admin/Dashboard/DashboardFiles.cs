@@ -15,6 +15,7 @@ internal static class DashboardFiles
     private static readonly string[] s_pagePaths =
     [
         "/", "/nodes/{name?}", "/shards/{id?}", "/balancing", "/workload", "/tenants/{name?}", "/backups", "/events",
+        "/changes",
         "/runbook/{alert?}",
     ];
 

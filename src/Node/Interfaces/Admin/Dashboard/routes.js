@@ -18,6 +18,7 @@ export const ROUTES = [
     path: '/tenants', name: 'Tenants', load: () => import('./pages/tenants.js'),
     loadOne: () => import('./pages/tenant.js'),
   },
+  { path: '/changes', name: 'Change streams', load: () => import('./pages/changes.js') },
   { path: '/backups', name: 'Backups', load: () => import('./pages/backups.js') },
   { path: '/events', name: 'Events', load: () => import('./pages/events.js') },
   { path: '/runbook', load: () => import('./pages/runbook.js') },

@@ -21,6 +21,7 @@ internal sealed class MetricSet(string prefix = "shardstore_")
         ForecastMetrics.Write(set, reading, context.Source.LatestRound);
         ScalingMetrics.Write(set, reading, context.Source.LatestRound);
         TenantMetrics.Write(set, reading, context.Source.LatestRound);
+        ChangeStreamMetrics.Write(set, reading.ChangeStreams);
         return set.Counter("admin_logins_refused_total", "Failed logins to the admin API.")
             .Sample(context.Gate.Logins.Refused);
     }

@@ -3,57 +3,67 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using ShardStore.Cli.Access;
 using ShardStore.Cli.Settings;
+using ShardStore.Client;
 using ShardStore.Node;
 using ShardStore.Node.Network.Tls;
 
 namespace ShardStore.Cli.Import;
 
-/// <summary>The options that name the source of an import, and how to log in to it.</summary>
-internal static class SourceSettings
+/// <summary>The options that name the source of an import or the target of an export, and how to log in to it.
+/// </summary>
+internal sealed class ServerUrlSettings(string role, Setting<string> location)
 {
     private const string UrlForm = "redis://[[user:]password@]host[:port][/database]";
 
-    public static readonly Setting<string> From = SettingKinds.Path("from",
-        $"RDB file, or a running server as {UrlForm}. Use rediss:// for TLS. For a Redis Cluster, give any node.");
+    public static ServerUrlSettings Source { get; } = new("source", SettingKinds.Path("from",
+        $"RDB file, or a running server as {UrlForm}. Use rediss:// for TLS. For a Redis Cluster, give any node."));
 
-    private static readonly Setting<string> PasswordFile = SettingKinds.Path("source-password-file",
-        "File that contains the password for the source. With it, redis://name@host names a user.") with
+    public static ServerUrlSettings Target { get; } = new("target", SettingKinds.Path("to",
+        "RDB file to create, whose directory also needs room for a temporary backup. Or an empty server or Redis "
+        + "Cluster, as redis://[[user:]password@]host[:port]. Use rediss:// for TLS."));
+
+    public Setting<string> Location => location;
+
+    public IReadOnlyList<Setting> OfAccess => [PasswordFile, CaFile, CertFile, KeyFile, KeyPasswordFile];
+
+    private Setting<string> PasswordFile { get; } = SettingKinds.Path($"{role}-password-file",
+        $"File that contains the password for the {role}. With it, redis://name@host names a user.") with
     { DefaultWords = "the password in the URL" };
 
-    private static readonly Setting<string> CaFile = SettingKinds.Path("source-ca-file",
-        "CA certificates (PEM) by which a rediss:// source is verified.") with
+    private Setting<string> CaFile { get; } = SettingKinds.Path($"{role}-ca-file",
+        $"CA certificates (PEM) by which a rediss:// {role} is verified.") with
     { DefaultWords = "the system's trusted CAs" };
 
-    private static readonly Setting<string> CertFile = SettingKinds.Path("source-cert-file",
-        "Client certificate for a rediss:// source, followed by any intermediate certificates (PEM), or a PFX file "
+    private Setting<string> CertFile { get; } = SettingKinds.Path($"{role}-cert-file",
+        $"Client certificate for a rediss:// {role}, followed by any intermediate certificates (PEM), or a PFX file "
         + "that also contains the key.") with
     { DefaultWords = "none" };
 
-    private static readonly Setting<string> KeyFile = SettingKinds.Path("source-key-file",
-        "Private key of source-cert-file (PEM).") with
-    { DefaultWords = "the key in source-cert-file" };
+    private Setting<string> KeyFile { get; } = SettingKinds.Path($"{role}-key-file",
+        $"Private key of {role}-cert-file (PEM).") with
+    { DefaultWords = $"the key in {role}-cert-file" };
 
-    private static readonly Setting<string> KeyPasswordFile = SettingKinds.Path("source-key-password-file",
+    private Setting<string> KeyPasswordFile { get; } = SettingKinds.Path($"{role}-key-password-file",
         "File that contains the password of that private key.") with
     { DefaultWords = "none (the key is not encrypted)" };
 
-    public static IReadOnlyList<Setting> OfAccess { get; } = [PasswordFile, CaFile, CertFile, KeyFile, KeyPasswordFile];
+    public static NodeAddress AddressOf(Uri url) => new(url.IdnHost, url.Port < 0 ? 6379 : url.Port);
 
     /// <summary>Returns null for a file. The error does not repeat the value, which may contain a password.</summary>
-    public static Uri? UrlOf(SettingValues values)
+    public Uri? UrlOf(SettingValues values)
     {
-        var text = values.Get(From);
+        var text = values.Get(Location);
         var lacksScheme = text.Contains('@') && text[0] is not ('/' or '.') && !File.Exists(text);
         if (!text.Contains("://", StringComparison.Ordinal) && !lacksScheme)
             return null;
         return Uri.TryCreate(text, UriKind.Absolute, out var url)
             && url is { Scheme: "redis" or "rediss" or "valkey" or "valkeys", Host.Length: > 0, Query: "" }
             && !url.Fragment.Contains('@') && uint.TryParse("0" + url.AbsolutePath.Trim('/'), out _) ? url
-            : throw new UsageException($"--from: must be a file or a URL of the form {UrlForm}; "
+            : throw new UsageException($"--{Location.Name}: must be a file or a URL of the form {UrlForm}; "
                 + "percent-encode special characters in the password");
     }
 
-    public static SourceAccess AccessTo(Uri url, SettingValues values)
+    public SourceAccess AccessTo(Uri url, SettingValues values)
     {
         var isSecure = url.Scheme is "rediss" or "valkeys";
         foreach (var setting in (Setting<string>[])[CaFile, CertFile])
@@ -71,6 +81,7 @@ internal static class SourceSettings
         };
         return new SourceAccess
         {
+            Role = role,
             User = user,
             Password = password,
             IsSecure = isSecure,
@@ -81,7 +92,7 @@ internal static class SourceSettings
 
     private static string ReadPassword(string path) => File.ReadAllText(path).TrimEnd('\r', '\n');
 
-    private static SslStreamCertificateContext? ReadCertificate(SettingValues values)
+    private SslStreamCertificateContext? ReadCertificate(SettingValues values)
     {
         try
         {
@@ -91,11 +102,11 @@ internal static class SourceSettings
         {
             // The message names the corresponding options of a node.
             throw new CertificateException(
-                invalid.Message.Replace("--tls-", "--source-", StringComparison.Ordinal), invalid);
+                invalid.Message.Replace("--tls-", $"--{role}-", StringComparison.Ordinal), invalid);
         }
     }
 
-    private static X509ChainPolicy TrustIn(string path)
+    private X509ChainPolicy TrustIn(string path)
     {
         var trust = new X509ChainPolicy
         {
@@ -109,7 +120,7 @@ internal static class SourceSettings
         }
         catch (CryptographicException invalid)
         {
-            throw new UsageException($"--source-ca-file '{path}': must contain PEM certificates: {invalid.Message}");
+            throw new UsageException($"--{CaFile.Name} '{path}': must contain PEM certificates: {invalid.Message}");
         }
     }
 }

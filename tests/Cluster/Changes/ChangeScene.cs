@@ -1,0 +1,68 @@
+using ShardStore.Client;
+using ShardStore.Cluster.Tests.Standalone;
+using ShardStore.Node.Interfaces.Admin.Contracts;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
+using ShardStore.Tests.Redis;
+
+namespace ShardStore.Cluster.Tests.Changes;
+
+/// <summary>Gives each test an empty cluster without change streams.</summary>
+public abstract class ChangeScene(StandaloneNodes nodes) : IAsyncLifetime
+{
+    private protected static readonly TimeSpan Patience = LiveCluster.ReadyTimeout;
+
+    private protected StandaloneNodes Nodes => nodes;
+    private protected RespClient Plain { get; private set; } = null!;
+    private protected ShardStoreClient Client { get; private set; } = null!;
+    private protected string Folder { get; } = Directory.CreateTempSubdirectory("shardstore-test-").FullName;
+
+    public async Task InitializeAsync()
+    {
+        foreach (var stream in await nodes.Api.ChangeStreamsAsync())
+            (await ChangesAsync("delete", stream.Name)).Checked();
+        Plain = await nodes.ConnectToEmptyAsync();
+        Client = await ShardStoreClient.ConnectAsync(new() { Endpoints = nodes.Cluster.Endpoints });
+    }
+
+    public async Task DisposeAsync()
+    {
+        Plain.Dispose();
+        await Client.DisposeAsync();
+        Directory.Delete(Folder, recursive: true);
+    }
+
+    private protected Task<ToolResult> ChangesAsync(params string[] words) =>
+        Ctl.TryRunAsync(nodes.Cluster.AdminPorts[0], ["changes", .. words]);
+
+    private protected async Task CreateAsync(params string[] words) => (await ChangesAsync(["create", .. words])).Checked();
+
+    /// <summary>Returns the only stream once it has all changes so far.</summary>
+    private protected async Task<ChangeStreamView> RelayedAsync()
+    {
+        ChangeStreamView? stream = null;
+        await Waiting.UntilAsync(
+            async () => (stream = (await nodes.Api.ChangeStreamsAsync()).Single())
+                is { BacklogBytes: 0, ConnectedSlots: 16_384 },
+            Patience, () => $"{stream}");
+        return (await nodes.Api.ChangeStreamsAsync()).Single();
+    }
+
+    /// <summary>Only the controller has these alerts.</summary>
+    private protected async Task<string> AlertAsync(string kind)
+    {
+        string? text = null;
+        await Waiting.UntilAsync(
+            async () =>
+            {
+                using var api = new AdminApi([(await nodes.Api.NodesAsync()).FirstOrDefault(node => node.IsMetaLeader)
+                    ?.AdminPort ?? nodes.Cluster.AdminPorts[0]]);
+                return (text = Array.Find(await api.AlertsAsync(), alert => alert.Kind == kind)?.Text) is not null;
+            },
+            Patience, () => $"no alert {kind}");
+        return text!;
+    }
+}
+
+[CollectionDefinition(nameof(ChangeCollection))]
+public sealed class ChangeCollection : ICollectionFixture<StandaloneNodes>;
