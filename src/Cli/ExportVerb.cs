@@ -76,14 +76,16 @@ internal static class ExportVerb
         };
         var clusterId = await BackupRun.ClusterIdAsync(options.Admin, stop);
         using var state = new ExportState(values.Get(State), clusterId, $"{options.Target}");
-        await using var cluster = await RestoreTarget.ConnectAsync(options.Admin, ClientTls.Read(values), progress, stop);
+        await using var cluster = await RestoreTarget.ConnectAsync(
+            options.Admin, ClientTls.Read(values), progress, stop);
         await using var databases = new TargetDatabases(cluster);
         using var export = new LiveExport(options, databases, state, progress);
         await export.RunAsync(stop);
         return ExitCode.Done;
     }
 
-    private static async Task<int> ExportToFileAsync(SettingValues values, WorkProgress progress, CancellationToken stop)
+    private static async Task<int> ExportToFileAsync(
+        SettingValues values, WorkProgress progress, CancellationToken stop)
     {
         if (Array.Find([Follow, Verify, Restart], values.Get) is { } flag)
             throw new UsageException($"--{flag.Name} requires a server in --to");

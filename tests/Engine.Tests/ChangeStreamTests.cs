@@ -38,7 +38,8 @@ public sealed class ChangeStreamTests
     {
         Define();
         var request = Replicas.Request(string.Format(null, command, "x"));
-        var words = Enumerable.Range(0, request.Arguments.Count).Select(i => Encoding.ASCII.GetString(request.Arguments[i]))
+        var words = Enumerable.Range(0, request.Arguments.Count)
+            .Select(i => Encoding.ASCII.GetString(request.Arguments[i]))
             .ToArray();
         words[^1] = words[^1].Replace("x", new string('x', length));
         Write(into => Array.ForEach(words, word => into.Add(Encoding.ASCII.GetBytes(word))));
@@ -59,7 +60,8 @@ public sealed class ChangeStreamTests
     public void A_command_that_is_repeated_in_the_background_is_captured_once()
     {
         Define(_definition with { HasValues = false });
-        _shard.Write($"shardstore.exec 0 3000 {string.Join(' ', Enumerable.Range(0, 3000).Select(i => $"2 incr k{i}"))}");
+        _shard.Write(
+            $"shardstore.exec 0 3000 {string.Join(' ', Enumerable.Range(0, 3000).Select(i => $"2 incr k{i}"))}");
 
         Assert.Equal(Enumerable.Range(0, 3000).Select(i => $"write k{i}"), Brief(Relay()));
     }
@@ -67,7 +69,8 @@ public sealed class ChangeStreamTests
     [Fact]
     public void Expiry_and_eviction_are_captured_also_if_the_key_is_overwritten_first()
     {
-        _shard.Write("set a 1 px 10", "set b 1 px 10", "set c 1 px 10", "set d 1", "hsetex h px 10 fields 1 f 1", "hset h g 2");
+        _shard.Write("set a 1 px 10", "set b 1 px 10", "set c 1 px 10", "set d 1",
+            "hsetex h px 10 fields 1 f 1", "hset h g 2");
         Define();
         _shard.NowMs += 10;
         _shard.Write("incr a", "del b", $"shardstore.evict d {_shard.Read("shardstore.versions d")[5..]}");
@@ -260,7 +263,8 @@ public sealed class ChangeStreamTests
     {
         var batch = new RespArguments();
         batch.Add(ChangeDestination.NameOf(hasChanges: true));
-        reached = shard.Outboxes.All.Single().WriteBatch(batch, shard.Store, sent, shard.VersionAt(index + 1) - 1, 1 << 20);
+        reached = shard.Outboxes.All.Single()
+            .WriteBatch(batch, shard.Store, sent, shard.VersionAt(index + 1) - 1, 1 << 20);
         return batch;
     }
 
@@ -295,7 +299,8 @@ public sealed class ChangeStreamTests
 
     private string[] Entries()
     {
-        var written = new ReadOnlySequence<byte>(Encoding.Latin1.GetBytes(_shard.Read("xrange changes:c - +") + "\r\n"));
+        var written = new ReadOnlySequence<byte>(
+            Encoding.Latin1.GetBytes(_shard.Read("xrange changes:c - +") + "\r\n"));
         Assert.True(new RespReplyReader().TryRead(ref written, out var reply));
         return [.. reply.Items.ToArray().Select(entry => string.Join(' ', entry.Items.Span[1].Items.ToArray()))];
     }

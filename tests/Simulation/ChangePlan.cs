@@ -27,6 +27,8 @@ internal sealed class ChangePlan(SimulatedCluster cluster)
     {
         Match = "counted-*",
         HasValues = true,
+        // Wall clocks jump by more than the default.
+        RetentionMs = long.MaxValue,
         Partitions = 1 + (cluster.World.Seed / 3 % 3),
         BacklogBytesMax = cluster.World.Seed % 8 == 5 ? 600 : 64 << 20,
     };
@@ -44,9 +46,14 @@ internal sealed class ChangePlan(SimulatedCluster cluster)
     /// <summary>The faults must be over.</summary>
     public void Check()
     {
-        if (!IsCapturing)
-            return;
         var deadline = _world.NowMicros + PatienceMicros;
+        while (!IsCapturing)
+        {
+            if (_world.NowMicros > deadline)
+                SimulatedWorld.Fail("the change stream is not created, although the faults are over");
+            cluster.Node(cluster.RandomNode()).OnLoop(Create);
+            _world.Events.RunUntil(_world.NowMicros + 200_000);
+        }
         for (var problem = FindMissing(); problem is not null; problem = FindMissing())
         {
             if (_world.NowMicros > deadline)
@@ -118,7 +125,8 @@ internal sealed class ChangePlan(SimulatedCluster cluster)
                     SimulatedWorld.Fail($"entry {index + 1} of the change stream is {string.Join(' ', fields)}");
                 if (fields.GetValueOrDefault("slots")?.Split('-') is [var first, var end])
                 {
-                    excused.UnionWith(keys.Where(key => SlotOf(key) >= int.Parse(first) && SlotOf(key) <= int.Parse(end)));
+                    excused.UnionWith(
+                        keys.Where(key => SlotOf(key) >= int.Parse(first) && SlotOf(key) <= int.Parse(end)));
                     _world.Counters.Count("changes: resyncs");
                     continue;
                 }
@@ -131,7 +139,8 @@ internal sealed class ChangePlan(SimulatedCluster cluster)
         }
         _world.Counters.Count("changes: increments checked", last.Values.Sum());
         return keys.Except(excused).Select(key => (Key: key, Value: Call("GET", key)))
-            .Where(each => (each.Value is { IsNull: true } ? "0" : each.Value?.Text) != $"{last.GetValueOrDefault(each.Key)}")
+            .Where(each => (each.Value is { IsNull: true } ? "0" : each.Value?.Text)
+                != $"{last.GetValueOrDefault(each.Key)}")
             .Select(each => $"ends at {last.GetValueOrDefault(each.Key)} for {each.Key}, which is {each.Value}")
             .FirstOrDefault();
     }

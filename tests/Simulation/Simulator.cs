@@ -42,6 +42,7 @@ public sealed class Simulator
     private readonly TransactionPlan _transactions;
     private readonly QueueClient _queue;
     private readonly ChangePlan _changes;
+    private readonly bool _withChanges;
     private readonly List<SimulatedClient> _clients;
 
     private Simulator(SimulatedWorld world, RunPlan plan)
@@ -66,7 +67,8 @@ public sealed class Simulator
         _signals = new SignalPlan(_cluster);
         _transactions = new TransactionPlan(_cluster);
         _queue = new QueueClient(_cluster, $"jobs-{plan.Seed % 16}");
-        _changes = new ChangePlan(_cluster) { Stopping = !plan.WithChanges };
+        _withChanges = plan.WithChanges;
+        _changes = new ChangePlan(_cluster) { Stopping = !_withChanges };
         _moves = new MovePlan(_cluster);
         _reshards = new ReshardPlan(_cluster);
         _probe = new KeyProbe(_cluster, _draw, NewProbe(Clients + 2), NewProbe(Clients + 3));
@@ -225,7 +227,8 @@ public sealed class Simulator
         ReadEverything();
         _pipelines.ReadEverything();
         _transactions.Check();
-        _changes.Check();
+        if (_withChanges)
+            _changes.Check();
         CheckExpiry();
         // A job can come back only after its timeout, which is too long to wait for in every run.
         var drainMicros = _withFaults && _world.Seed % 8 == 0 ? Deliveries.TimeoutMs * 1_500 : 0;

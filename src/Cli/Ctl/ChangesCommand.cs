@@ -89,11 +89,13 @@ internal static class ChangesCommand
     private static Command BuildCreate(Func<ParseResult, CtlSession> open)
     {
         var name = new Argument<string>(Name.Name) { Description = Name.Help };
-        var command = new Command("create", "Append every later change of the matching keys to the stream changes:NAME.")
+        var command = new Command(
+            "create", "Append every later change of the matching keys to the stream changes:NAME.")
         {
             name,
         };
-        var options = new SettingOptions(command, [Match, Database, Values, Partitions, Retention, MaxSize, MaxBacklog]);
+        var options = new SettingOptions(
+            command, [Match, Database, Values, Partitions, Retention, MaxSize, MaxBacklog]);
         command.SetAction((parsed, stop) =>
         {
             var values = new SettingValues(options.Given(parsed), _ => null, file: null);
@@ -147,7 +149,8 @@ internal static class ChangesCommand
         var changed = await send(patient);
         var view = List with
         {
-            Draw = (client, json, screen) => screen.Say(describe(client.Parse(json, AdminJson.Default.ChangeStreamView))),
+            Draw = (client, json, screen) =>
+                screen.Say(describe(client.Parse(json, AdminJson.Default.ChangeStreamView))),
         };
         return await session.ShowAsync(view, _ => Task.FromResult(changed), _ => true, stop);
     }
@@ -184,7 +187,8 @@ internal static class ChangesCommand
         screen.Write(table);
         if (streams.Any(stream => stream.Groups.Count > 0))
             screen.Write(groups);
-        foreach (var stream in streams.Where(stream => stream.Problem is not null || stream.ConnectedSlots < HashSlot.Count))
+        foreach (var stream in streams.Where(
+            stream => stream.Problem is not null || stream.ConnectedSlots < HashSlot.Count))
         {
             screen.Say($"Problem of {stream.Name}: "
                 + (stream.Problem ?? $"only {stream.ConnectedSlots} of {HashSlot.Count} slots are known to reach it"));

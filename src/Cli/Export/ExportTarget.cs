@@ -29,7 +29,8 @@ internal sealed class ExportTarget : IDisposable
 
     public bool HasFieldTtls => _servers[0].HasFieldTtls;
 
-    public static async Task<ExportTarget> ConnectAsync(NodeAddress address, SourceAccess access, CancellationToken stop)
+    public static async Task<ExportTarget> ConnectAsync(
+        NodeAddress address, SourceAccess access, CancellationToken stop)
     {
         var target = new ExportTarget(await SourceServer.DiscoverAsync(address, access, stop));
         try
@@ -46,6 +47,10 @@ internal sealed class ExportTarget : IDisposable
             throw;
         }
     }
+
+    /// <summary>The key may have expired between DUMP and PEXPIRETIME.</summary>
+    public static RdbRecord RecordOf(KvBytes key, RespReply dump, RespReply expiry) =>
+        RdbRecord.OfDump(key, expiry.Integer == -2 ? RespReply.Null : dump, expiry.Integer);
 
     public async Task<string> ReadRunIdsAsync(CancellationToken stop) => RunIdsIn(await ReadInfoAsync(stop));
 
@@ -83,7 +88,7 @@ internal sealed class ExportTarget : IDisposable
         var expiries = await SendAsync(database, records, record => ["PEXPIRETIME", record.Key], stop);
         return dumps.Concat(expiries).FirstOrDefault(reply => reply.IsError) is { IsError: true } refusal
             ? throw new BackupException($"the target refused a read: {refusal.Text}")
-            : [.. records.Select((record, i) => RdbRecord.OfDump(record.Key, dumps[i], expiries[i].Integer))];
+            : [.. records.Select((record, i) => RecordOf(record.Key, dumps[i], expiries[i]))];
     }
 
     /// <summary>Returns the error if a server rejects the library.</summary>

@@ -94,7 +94,8 @@ internal sealed class KeyCopier(TargetDatabases cluster, ExportOptions options, 
     {
         var parts = ValueDigest.PartsOf(expected, isReplicated: true);
         var digest = ValueDigest.Of(expected, nowMs, parts);
-        return digest == ValueDigest.Of(actual, nowMs, parts) && (digest == 0 || expected.ExpireAtMs == actual.ExpireAtMs);
+        return digest == ValueDigest.Of(actual, nowMs, parts)
+            && (digest == 0 || expected.ExpireAtMs == actual.ExpireAtMs);
     }
 
     private async Task<ImportedLibraries> FetchLibrariesAsync(CancellationToken stop) =>
@@ -129,7 +130,7 @@ internal sealed class KeyCopier(TargetDatabases cluster, ExportOptions options, 
             var dump = source.ExecuteAsync(key, ["DUMP", key], RawCommandKind.Read, stop).AsTask();
             var expiry = source.ExecuteAsync(key, ["PEXPIRETIME", key], RawCommandKind.Read, stop).AsTask();
             await Task.WhenAll(dump, expiry);
-            var record = RdbRecord.OfDump(key, await dump, (await expiry).Integer);
+            var record = ExportTarget.RecordOf(key, await dump, await expiry);
             return FieldTtls.Convert(record, options.Format ?? Target.Format, options.DropFieldTtls, source.NowMs);
         }));
     }
@@ -144,7 +145,8 @@ internal sealed class KeyCopier(TargetDatabases cluster, ExportOptions options, 
     private void Refuse(string what, string error, string remedy)
     {
         if (!options.SkipUnsupported)
-            throw new BackupException($"the target rejected {what} ({error}); use {remedy}--skip-unsupported to leave it out");
+            throw new BackupException(
+                $"the target rejected {what} ({error}); use {remedy}--skip-unsupported to leave it out");
         progress.Say($"left out {what}, which the target rejected: {error}");
     }
 

@@ -26,7 +26,8 @@ internal sealed record ExportOptions(Uri Admin, NodeAddress Target, SourceAccess
 
 /// <summary>Copies the cluster to a server, and then each key that a change stream names. The first entry that a new
 /// consumer gets is a resync of all keys, so the initial copy is no special case.</summary>
-internal sealed class LiveExport(ExportOptions options, TargetDatabases cluster, ExportState state, WorkProgress progress)
+internal sealed class LiveExport(
+    ExportOptions options, TargetDatabases cluster, ExportState state, WorkProgress progress)
     : IDisposable
 {
     private const string Group = "export";
@@ -59,7 +60,8 @@ internal sealed class LiveExport(ExportOptions options, TargetDatabases cluster,
         catch (OperationCanceledException) when (options.Follow && stop.IsCancellationRequested)
         {
             progress.Say($"stopped: {_shown}");
-            progress.Say($"the cluster keeps capturing changes; resume the export, or run 'ctl changes delete {_name}'");
+            progress.Say(
+                $"the cluster keeps capturing changes; resume the export, or run 'ctl changes delete {_name}'");
             return;
         }
         progress.Say($"caught up: {_copier.CopiedCount} keys copied");
@@ -107,7 +109,8 @@ internal sealed class LiveExport(ExportOptions options, TargetDatabases cluster,
     {
         if (state.RunIds is not null && state.RunIds != runIds)
             progress.Say("the target has restarted or failed over, so all keys are copied again");
-        await cluster.First.ExecuteAsync(StreamKey, ["XGROUP", "DESTROY", StreamKey, Group], RawCommandKind.Write, stop);
+        await cluster.First.ExecuteAsync(
+            StreamKey, ["XGROUP", "DESTROY", StreamKey, Group], RawCommandKind.Write, stop);
         _copier.ForgetFunctions();
         state.Save(runIds);
     }
@@ -197,7 +200,8 @@ internal sealed class LiveExport(ExportOptions options, TargetDatabases cluster,
         var resyncs = changes.FindAll(change => change.Kind == ChangeKind.Resync);
         if (resyncs.Count > 0)
         {
-            progress.Say("copying all keys" + (resyncs.Exists(each => each.Sequence > 0) ? " whose changes are missing" : ""));
+            progress.Say("copying all keys"
+                + (resyncs.Exists(each => each.Sequence > 0) ? " whose changes are missing" : ""));
             await ReadStreamAsync(stop);
             await _copier.ResyncAsync(key => resyncs.Exists(resync => resync.Covers(key)), stop);
         }
@@ -232,7 +236,8 @@ internal sealed class LiveExport(ExportOptions options, TargetDatabases cluster,
     {
         var streams = await _admin.GetAsync("changes", AdminJson.Default.IReadOnlyListChangeStreamView, stop);
         _copier.Excluded = [.. streams.SelectMany(
-            stream => stream.Partitions, (stream, partition) => ((ulong)(stream.Database ?? 0), (KvBytes)partition.Key))];
+            stream => stream.Partitions,
+            (stream, partition) => ((ulong)(stream.Database ?? 0), (KvBytes)partition.Key))];
         return streams.FirstOrDefault(stream => stream.Name == _name);
     }
 

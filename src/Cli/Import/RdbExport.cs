@@ -79,7 +79,8 @@ internal sealed class RdbExport(Stream output, RdbFormat format, bool dropsField
     private void WriteHeader()
     {
         output.Position = 0;
-        output.Write(Encoding.ASCII.GetBytes(HasFieldTtls && format == RdbFormat.Valkey ? $"VALKEY{FieldTtls.Valkey9:D3}"
+        output.Write(Encoding.ASCII.GetBytes(
+            HasFieldTtls && format == RdbFormat.Valkey ? $"VALKEY{FieldTtls.Valkey9:D3}"
             : $"REDIS{(HasFieldTtls ? DumpFormat.Redis74 : DumpFormat.Redis70):D4}"));
     }
 

@@ -26,7 +26,8 @@ internal sealed class ChangeCursor(KeyCalls calls, KvBytes group)
             if (_id == Start && _sequence is null)
                 return [Advance(KeyChange.ResyncOfAll(Start, 0))];
         }
-        var entries = await new StreamKey(calls).WaitAndReadAsync(_id, timeout, BatchEntries, stop).ConfigureAwait(false);
+        var entries = await new StreamKey(calls).WaitAndReadAsync(_id, timeout, BatchEntries, stop)
+            .ConfigureAwait(false);
         if (entries.Length == 0)
             return await FindTrimmedAsync(stop).ConfigureAwait(false) is { } resync ? [Advance(resync)] : [];
         List<KeyChange> changes = [];

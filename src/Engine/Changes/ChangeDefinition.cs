@@ -41,7 +41,8 @@ public sealed record ChangeDefinition(string Name)
     public int DestinationDatabase() => Math.Max(0, Database);
 
     public string DestinationOf(int partition) =>
-        Partitions == 1 ? KeyPrefix + Name : string.Create(CultureInfo.InvariantCulture, $"{KeyPrefix}{Name}:{partition}");
+        Partitions == 1 ? KeyPrefix + Name
+            : string.Create(CultureInfo.InvariantCulture, $"{KeyPrefix}{Name}:{partition}");
 
     public int PartitionOf(int slot) => slot * Partitions / HashSlot.Count;
 

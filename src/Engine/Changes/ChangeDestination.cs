@@ -28,7 +28,8 @@ public static class ChangeDestination
     internal static CommandSpec[] All => Features.ChangeStreams.Gate(
         Row("shardstore.append", Flags | CommandFlags.DenyOutOfMemory), Row(TouchName, Flags));
 
-    public static ReadOnlySpan<byte> NameOf(bool hasChanges) => hasChanges ? "shardstore.append"u8 : "shardstore.touch"u8;
+    public static ReadOnlySpan<byte> NameOf(bool hasChanges) =>
+        hasChanges ? "shardstore.append"u8 : "shardstore.touch"u8;
 
     /// <summary>A consumer may have created the stream with MKSTREAM.</summary>
     internal static bool IsUnused(StreamValue stream) => stream is { AddedCount: 0, Count: 0, Positions.Exist: false }

@@ -64,7 +64,8 @@ public sealed class Outbox
         IndexAfter(sent) is var next && next < _chunks.Count ? _chunks[next].Record.TimeMs : null;
 
     /// <summary>Whether trimming up to a position would delete a chunk or join two marks.</summary>
-    public bool NeedsTrim(ulong sent) => IndexAfter(sent) > 0 || (Marks.Length > 1 && Raised(sent).Length < Marks.Length);
+    public bool NeedsTrim(ulong sent) =>
+        IndexAfter(sent) > 0 || (Marks.Length > 1 && Raised(sent).Length < Marks.Length);
 
     public bool NeedsSeveralTrims(ulong sent) => IndexAfter(sent) > DeletionsPerTrimMax;
 
@@ -100,7 +101,8 @@ public sealed class Outbox
         {
             var record = _chunks[i].Record;
             if (!store.TryRead(KeySpace.Outbox, record.Write(key), chunk))
-                throw new StorageCorruptException($"outbox {Definition.Name}", (long)record.Position, "a chunk, found none");
+                throw new StorageCorruptException(
+                    $"outbox {Definition.Name}", (long)record.Position, "a chunk, found none");
             into.Add((long)record.Position);
             into.Add(chunk.Value);
         }
@@ -155,7 +157,8 @@ public sealed class Outbox
             Drop(entry);
             return true;
         }
-        var chunk = new OutboxRecord(Definition.Id, Marks[0].FirstSlot, Marks[^1].LastSlot, _lastPosition, entry.TimeMs);
+        var chunk = new OutboxRecord(
+            Definition.Id, Marks[0].FirstSlot, Marks[^1].LastSlot, _lastPosition, entry.TimeMs);
         entry.Put(chunk, _open.AsSpan(0, _openBytes));
         Index(chunk, _openBytes);
         DiscardOpen();

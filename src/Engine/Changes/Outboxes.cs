@@ -43,7 +43,8 @@ public sealed class Outboxes
         if (!_store.TryRead(KeySpace.Outbox, OutboxRecord.FormatKey, record))
             return;
         if (record.Value[0] != FormatVersion)
-            throw new InvalidDataException($"The outboxes have format {record.Value[0]}; this node reads {FormatVersion}.");
+            throw new InvalidDataException(
+                $"The outboxes have format {record.Value[0]}; this node reads {FormatVersion}.");
         var records = FoundRecords.In(_store, KeySpace.Outbox).Where(found => found.Key.Length == OutboxRecord.KeyBytes)
             .Select(found => OutboxRecord.Read(found.Key)).Distinct()
             .OrderBy(each => (each.Definition, each.Position, each.FirstSlot));
@@ -67,7 +68,8 @@ public sealed class Outboxes
         }
         All = [.. all];
         _destinations = [.. all.Select(outbox => outbox.Definition).Distinct().SelectMany(definition => Enumerable
-            .Range(0, definition.Partitions).Select(i => (definition.DestinationDatabase(), definition.DestinationOf(i))))];
+            .Range(0, definition.Partitions)
+            .Select(i => (definition.DestinationDatabase(), definition.DestinationOf(i))))];
     }
 
     /// <summary>Removes what has been deleted, and starts to capture what is new. A leader may know an old catalog,

@@ -265,7 +265,8 @@ public sealed class ShardStateMachine
 
     private bool TryWrite<TStep>(scoped in TStep step, bool isOnLoop) where TStep : IEntryStep, allows ref struct
     {
-        var capture = _context.Keys.Capture = Outboxes.All.Length == 0 ? null : _capture ??= new ChangeCapture(_context);
+        var capture = _context.Keys.Capture =
+            Outboxes.All.Length == 0 ? null : _capture ??= new ChangeCapture(_context);
         var isDone = _steps.TryRun(step, isOnLoop);
         capture?.EndCommand(isDone);
         return isDone;

@@ -15,16 +15,18 @@ public sealed class ChangePageTests(StandaloneNodes nodes) : ChangeScene(nodes)
     [ToolFact(OutsidePrograms.RedisCli, OutsidePrograms.RedisPy)]
     public async Task The_page_leads_to_a_consumer_that_maintains_a_copy()
     {
-        var (page, port) = (File.ReadAllText(Path.Combine(DocPages.Root, "docs", Page)), Nodes.Cluster.StandalonePorts[0]);
+        var (page, port) =
+            (File.ReadAllText(Path.Combine(DocPages.Root, "docs", Page)), Nodes.Cluster.StandalonePorts[0]);
         var shell = new DocShell(
             Folder, [$"SHARDSTORE_ADMIN=http://127.0.0.1:{Nodes.Cluster.AdminPorts[0]}"],
-            [("./shardstore", "shardstore"), ("redis-cli", $"redis-cli -p {port}"), ("python3", OutsidePrograms.Python)]);
+            [("./shardstore", "shardstore"), ("redis-cli", $"redis-cli -p {port}"),
+                ("python3", OutsidePrograms.Python)]);
         await File.WriteAllTextAsync(
             Path.Combine(Folder, "copy_orders.py"),
             DocPages.Blocks(page, "python").Single().Replace("redis.Redis(", $"redis.Redis(port={port}, "));
         List<string> printed = [];
 
-        foreach (var line in DocPages.Lines(page).Where(line => line.Length > 0))
+        foreach (var line in DocPages.Blocks(page, "sh").SelectMany(block => block.Trim().Split('\n')))
             printed.Add((await shell.RunAsync(line)).Checked().Trim());
 
         Assert.Equal("[('order:1', 'placed'), ('order:2', 'placed')]", printed[^4]);

@@ -35,7 +35,8 @@ public abstract class ChangeScene(StandaloneNodes nodes) : IAsyncLifetime
     private protected Task<ToolResult> ChangesAsync(params string[] words) =>
         Ctl.TryRunAsync(nodes.Cluster.AdminPorts[0], ["changes", .. words]);
 
-    private protected async Task CreateAsync(params string[] words) => (await ChangesAsync(["create", .. words])).Checked();
+    private protected async Task CreateAsync(params string[] words) =>
+        (await ChangesAsync(["create", .. words])).Checked();
 
     /// <summary>Returns the only stream once it has all changes so far.</summary>
     private protected async Task<ChangeStreamView> RelayedAsync()
@@ -49,18 +50,18 @@ public abstract class ChangeScene(StandaloneNodes nodes) : IAsyncLifetime
     }
 
     /// <summary>Only the controller has these alerts.</summary>
-    private protected async Task<string> AlertAsync(string kind)
+    private protected Task AwaitAlertAsync(string kind, string text)
     {
-        string? text = null;
-        await Waiting.UntilAsync(
+        AlertView[] alerts = [];
+        return Waiting.UntilAsync(
             async () =>
             {
-                using var api = new AdminApi([(await nodes.Api.NodesAsync()).FirstOrDefault(node => node.IsMetaLeader)
-                    ?.AdminPort ?? nodes.Cluster.AdminPorts[0]]);
-                return (text = Array.Find(await api.AlertsAsync(), alert => alert.Kind == kind)?.Text) is not null;
+                var controller = Array.Find(await nodes.Api.NodesAsync(), node => node.IsMetaLeader);
+                using var api = new AdminApi([controller?.AdminPort ?? nodes.Cluster.AdminPorts[0]]);
+                alerts = await api.AlertsAsync();
+                return Array.Exists(alerts, alert => alert.Kind == kind && alert.Text.Contains(text));
             },
-            Patience, () => $"no alert {kind}");
-        return text!;
+            Patience, () => $"no alert {kind} among: {string.Join("; ", alerts.Select(alert => alert.Text))}");
     }
 }
 

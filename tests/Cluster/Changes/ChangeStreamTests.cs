@@ -3,7 +3,6 @@ using ShardStore.Cluster.Tests.Standalone;
 using ShardStore.Engine;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
-using ShardStore.Tests.Redis;
 
 namespace ShardStore.Cluster.Tests.Changes;
 
@@ -18,7 +17,8 @@ public sealed class ChangeStreamTests(StandaloneNodes nodes) : ChangeScene(nodes
         await CreateAsync("orders", "--match", "order:*", "--retention", "24h", "--max-size", "1gb");
         await CreateAsync("orders", "--match", "order:*", "--retention", "1d");
 
-        (await ChangesAsync("create", "orders", "--values")).AssertRefused(1, "match is 'order:*', not '*'", "values is off");
+        (await ChangesAsync("create", "orders", "--values"))
+            .AssertRefused(1, "match is 'order:*', not '*'", "values is off");
         (await ChangesAsync("create", "taken", "--partitions", "2")).AssertRefused(1, "changes:taken:1 already exists");
         (await ChangesAsync("create", "a", "--retention", "24")).AssertRefused(2, "'24'", "with the unit");
         (await ChangesAsync("create", "a", "--partitions", "65")).AssertRefused(2, "'65'", "1 to 64");
@@ -62,10 +62,11 @@ public sealed class ChangeStreamTests(StandaloneNodes nodes) : ChangeScene(nodes
 
         Assert.Equal([ChangeKind.Resync, ChangeKind.Written, ChangeKind.Written], first.Select(change => change.Kind));
         Assert.True(first[1] is { Type: "string", ExpiresAt: not null, Fields: null } && first[1].Value == "v");
-        Assert.Equal(["Written {a}h", "Deleted {a}s", "Written {a}t"], second.Select(each => $"{each.Kind} {each.Key}"));
+        Assert.Equal(
+            ["Written {a}h", "Deleted {a}s", "Written {a}t"], second.Select(each => $"{each.Kind} {each.Key}"));
         Assert.Equal([new("f", "1")], second[0].Fields!);
-        await FillAsync(12);
-        Assert.Contains("the group reader of the stream c", await AlertAsync("changeConsumerBehind"));
+        await FillAsync(15);
+        await AwaitAlertAsync("changeConsumerBehind", "the group reader of the stream c");
         Assert.Equal(0, (await RelayedAsync()).Groups.Single().Missed);
         await FillAsync(20);
         Assert.True((await RelayedAsync()).Groups.Single().Missed > 0);
@@ -76,8 +77,9 @@ public sealed class ChangeStreamTests(StandaloneNodes nodes) : ChangeScene(nodes
     public async Task Changes_wait_for_a_stream_that_is_overwritten_until_they_overflow()
     {
         await CreateAsync("c", "--values", "--max-backlog", "1mb");
-        Plain.Pipeline("set changes:c other", "set k 1");
-        Assert.Contains("changes:c cannot be written: the key holds another value", await AlertAsync("changeStreamBlocked"));
+        // The key is in another shard than the one that overflows.
+        Plain.Pipeline("set changes:c other", "set a 1");
+        await AwaitAlertAsync("changeStreamBlocked", "changes:c cannot be written: the key holds another value");
         Assert.Contains("Problem of c: changes:c", (await ChangesAsync("list")).Checked());
         await FillAsync(30);
 
@@ -86,7 +88,7 @@ public sealed class ChangeStreamTests(StandaloneNodes nodes) : ChangeScene(nodes
 
         var entries = await Client.Stream("changes:c").GetRangeAsync();
         Assert.Contains(entries, entry => entry.Fields[1].Value == "resync");
-        Assert.Contains(entries, entry => entry.Fields.Any(field => field.Value == "k"));
+        Assert.Contains(entries, entry => entry.Fields.Any(field => field.Value == "a"));
         Assert.InRange(entries.Count(entry => entry.Fields.Any(field => field.Value == "big")), 0, 20);
     }
 
@@ -98,10 +100,11 @@ public sealed class ChangeStreamTests(StandaloneNodes nodes) : ChangeScene(nodes
         Plain.Pipeline("select 3", "set small 1", "setrange large 200000 x");
         await RelayedAsync();
         await SetTenantsAsync("""{"name":"t","users":["t"],"databases":[3],"bytesMax":100000}""");
-        await Waiting.UntilAsync(() => Plain.Call("set other 1").StartsWith("-OOM"), Patience, () => "no quota");
+        await Waiting.UntilAsync(
+            () => Plain.Call("set {changes:c}other 1").StartsWith("-OOM"), Patience, () => "no quota at the stream");
         Plain.Call("del small");
 
-        Assert.Contains("OOM tenant 't'", await AlertAsync("changeStreamBlocked"));
+        await AwaitAlertAsync("changeStreamBlocked", "OOM tenant 't'");
         await SetTenantsAsync("");
 
         Assert.Equal(2, (await RelayedAsync()).Partitions[0].Length);
@@ -112,84 +115,6 @@ public sealed class ChangeStreamTests(StandaloneNodes nodes) : ChangeScene(nodes
             await Ctl.RunAsync(port, "policy", "set", policy);
         }
     }
-
-    /// <summary>The copy takes a value from the stream where it has one, and otherwise reads the key. All keys are
-    /// copied before the commands run, so a change that is not captured leaves an old value.</summary>
-    [Theory]
-    [InlineData("alone")]
-    [InlineData("in a script")]
-    [InlineData("across shards")]
-    public async Task A_copy_equals_the_database_after_every_write_command(string way)
-    {
-        await CreateAsync("c", "--values");
-        var (copy, lastId) = (new Dictionary<string, string>(), "0");
-        var specs = ShardCommands.Table.WithSubcommands.Where(spec => spec is
-        { RunsOnShard: true, IsListed: true, IsWrite: true, Scope: CommandScope.Shard, InnerAt: 0 }
-            && (way == "alone" || !spec.Has(CommandFlags.NoScript | CommandFlags.NoMulti) && spec.Name != "shardstore.cas"));
-        var calls = specs.Select((spec, i) => CommandSamples.ValidCall(spec).Select(word => (Word: word, Text:
-            CommandSamples.IsKey(word) ? way == "across shards" ? $"{i}{word}" : $"{{{i}}}{word}" : word)).ToArray()).ToArray();
-        foreach (var (word, text) in calls.SelectMany(call => call))
-        {
-            if (CommandSamples.Creating(word, text, "10") is { } creating)
-                Call(creating);
-        }
-        await FollowAsync();
-
-        foreach (var call in calls)
-        {
-            string[] words = [.. call.Select(each => each.Text)];
-            string[] keys = [.. call.Where(each => CommandSamples.IsKey(each.Word)).Select(each => each.Text)];
-            if (way == "across shards")
-                Plain.Pipeline("multi", "incr one", "incr other");
-            var reply = Call(way == "in a script"
-                ? ["eval", "return redis.call(unpack(ARGV))", $"{keys.Length}", .. keys, .. words] : words);
-            reply = way == "across shards" ? Plain.Call("exec") : reply;
-            Assert.False(reply.StartsWith('-') || reply.Contains("-ERR"), $"{string.Join(' ', words)}: {reply}");
-        }
-        await FollowAsync();
-
-        List<string> stored = [];
-        await foreach (var key in Client.ScanAsync())
-            stored.Add($"{key}");
-        Assert.True(calls.Length > 100, $"{calls.Length} commands");
-        Assert.Equal(stored.Except(["changes:c"]).Order().Select(key => (key, Read(key))), copy.Keys.Order().Select(key => (key, copy[key])));
-
-        async Task FollowAsync()
-        {
-            await RelayedAsync();
-            foreach (var entry in await Client.Stream("changes:c").GetRangeAsync($"({lastId}"))
-            {
-                var (change, key) = (KeyChangeOf(entry), $"{entry.Fields[3].Value}");
-                lastId = entry.Id;
-                if (change["op"] != "write")
-                    Assert.True(copy.Remove(key), key);
-                else
-                    copy[key] = $"{change["expires"]} {ValueIn(change) ?? Call("dump", key)}";
-            }
-        }
-    }
-
-    private static Dictionary<string, string> KeyChangeOf(StreamEntry entry) =>
-        entry.Fields.ToDictionary(field => $"{field.Key}", field => System.Text.Encoding.Latin1.GetString(field.Value.Span));
-
-    private static string? ValueIn(Dictionary<string, string> change) => change["type"] == "hash"
-        ? string.Join(' ', change.Where(field => field.Key.StartsWith("field:")).Select(field => $"{field.Key[6..]} {field.Value}"))
-        : change.GetValueOrDefault("value");
-
-    private string Read(string key)
-    {
-        var type = Plain.Call($"type {key}");
-        var words = Call(type switch { "+string" => "get", "+hash" => "hgetall", "+ReJSON-RL" => "json.get", _ => "dump" }, key);
-        return $"{Math.Max(0, long.Parse(Plain.Call($"pexpiretime {key}")[1..]))} " + type switch
-        {
-            "+hash" => string.Join(' ', words.Split("\r\n").Where((_, line) => line > 0 && line % 2 == 0)),
-            "+string" or "+ReJSON-RL" => words[(words.IndexOf('\n') + 1)..],
-            _ => words,
-        };
-    }
-
-    private string Call(params string[] words) => Plain.Call(Array.ConvertAll(words, word => word == "PAYLOAD"
-        ? DumpFormat.OfString("10"u8).ToArray() : System.Text.Encoding.Latin1.GetBytes(word)));
 
     /// <summary>Each write takes a twentieth of a mebibyte.</summary>
     private async Task FillAsync(int writes)

@@ -9,7 +9,8 @@ namespace ShardStore.Cluster.Tests.Changes;
 
 [Collection(nameof(ChangeCollection))]
 [Trait("Category", Categories.Processes)]
-public sealed class LiveExportTests(StandaloneNodes nodes, Xunit.Abstractions.ITestOutputHelper output) : ChangeScene(nodes)
+public sealed class LiveExportTests(StandaloneNodes nodes, Xunit.Abstractions.ITestOutputHelper output)
+    : ChangeScene(nodes)
 {
     private const string Library = "\"#!lua name=exported\\nredis.register_function('one', function() return 1 end)\"";
 
@@ -19,7 +20,8 @@ public sealed class LiveExportTests(StandaloneNodes nodes, Xunit.Abstractions.IT
         var program = await CondaTools.InstallAsync("valkey-server", "valkey-server");
         using var valkey = await RedisProcess.StartProgramAsync(program);
         using var target = await RespClient.ConnectAsync(valkey.Port);
-        Plain.Pipeline([.. Enumerable.Range(0, 2_000).Select(i => $"set old{i} {i}"), $"function load replace {Library}"]);
+        Plain.Pipeline(
+            [.. Enumerable.Range(0, 2_000).Select(i => $"set old{i} {i}"), $"function load replace {Library}"]);
         using var writing = new CancellationTokenSource();
         var load = Task.Run(() => WriteAsync(writing.Token));
         await using (var killed = Follow(valkey.Port))
@@ -32,7 +34,8 @@ public sealed class LiveExportTests(StandaloneNodes nodes, Xunit.Abstractions.IT
         await load;
         var stopped = Stopwatch.StartNew();
         Plain.Call("set last 1");
-        await Waiting.UntilAsync(() => target.Call("exists last") == ":1", Patience, () => resumed.Output + resumed.Errors);
+        await Waiting.UntilAsync(
+            () => target.Call("exists last") == ":1", Patience, () => resumed.Output + resumed.Errors);
         new Figures(output).Write($"caught up {stopped.ElapsedMilliseconds} ms after the writer stopped");
         resumed.Interrupt();
 
@@ -104,7 +107,8 @@ public sealed class LiveExportTests(StandaloneNodes nodes, Xunit.Abstractions.IT
 
     private string[] Arguments(int port, string[] options) =>
     [
-        "export", "--admin", $"http://127.0.0.1:{Nodes.Cluster.AdminPorts[0]}", "--state", Path.Combine(Folder, "state"),
+        "export", "--admin", $"http://127.0.0.1:{Nodes.Cluster.AdminPorts[0]}",
+        "--state", Path.Combine(Folder, "state"),
         "--to", $"redis://127.0.0.1:{port}", .. options,
     ];
 

@@ -35,9 +35,11 @@ public sealed class StockConsumerTests
         for (var round = 0; round < Rounds; round++)
         {
             await using var python = ToolProcess.Start(
-                OutsidePrograms.Python, Path.Combine(DocPages.Root, "tests/Cluster/Changes/consumer.py"), $"{cluster.Ports[0]}");
+                OutsidePrograms.Python, Path.Combine(DocPages.Root, "tests/Cluster/Changes/consumer.py"),
+                $"{cluster.Ports[0]}");
             await using var node = ToolProcess.Start(
-                NodePackages.Node, Path.Combine(NodePackages.Modules, "../changes.mjs"), $"{cluster.StandalonePorts[0]}");
+                NodePackages.Node, Path.Combine(NodePackages.Modules, "../changes.mjs"),
+                $"{cluster.StandalonePorts[0]}");
             using var killed = new CancellationTokenSource();
             var dotnet = ConsumeAsync(cluster.Ports[0], received["dotnet"], killed.Token);
             var writing = WriteAsync(client, round);
@@ -59,7 +61,8 @@ public sealed class StockConsumerTests
         }
 
         string[] expected = [.. Enumerable.Range(0, Writes).Select(i => $"write k{i}")
-            .Concat(Enumerable.Range(0, Writes).Where(Expires).Select(i => $"expired k{i}")).Order(StringComparer.Ordinal)];
+            .Concat(Enumerable.Range(0, Writes).Where(Expires).Select(i => $"expired k{i}"))
+            .Order(StringComparer.Ordinal)];
         foreach (var (group, lines) in received)
         {
             var changes = lines.Keys.Select(line => line.Split(' ', 2)[1]).Order(StringComparer.Ordinal);
@@ -86,7 +89,8 @@ public sealed class StockConsumerTests
             {
                 var stream = (await api.ChangeStreamsAsync()).Single();
                 seen = $"{stream} {stream.Partitions[0]} {string.Join(' ', stream.Groups)}";
-                return stream.Partitions[0].Length >= Writes + Expirations && stream.Groups.All(group => group.Lag == 0);
+                return stream.Partitions[0].Length >= Writes + Expirations
+                    && stream.Groups.All(group => group.Lag == 0);
             },
             s_patience, () => seen);
     }
@@ -106,7 +110,8 @@ public sealed class StockConsumerTests
                 foreach (var entry in entries)
                     lines[$"{entry["seq"]} {entry["op"]} {entry["key"]}"] = true;
                 if (entries.Length > 0)
-                    await database.StreamAcknowledgeAsync("changes:c", "dotnet", Array.ConvertAll(entries, each => each.Id));
+                    await database.StreamAcknowledgeAsync(
+                        "changes:c", "dotnet", Array.ConvertAll(entries, each => each.Id));
                 else
                     position = ">";
             }

@@ -57,7 +57,8 @@ public sealed class DocumentedCommandRunTests : IAsyncLifetime
     [LongFact]
     public async Task Each_command_for_a_cluster_runs_as_it_is_shown()
     {
-        var lines = DocPages.Paths.Where(page => Path.GetFileName(page) is not (TenantPageTests.Page or Changes.ChangePageTests.Page))
+        var lines = DocPages.Paths
+            .Where(page => Path.GetFileName(page) is not (TenantPageTests.Page or Changes.ChangePageTests.Page))
             .SelectMany(page => DocPages.Lines(File.ReadAllText(page))).Distinct().ToArray();
         Assert.True(lines.Length > 30, $"{lines.Length} are found");
         await Waiting.UntilAsync(

@@ -172,7 +172,8 @@ internal sealed class TestSource(TestCluster cluster, int node) : IAdminSource
 
     private ChangeStreamState StateOf(ChangeDefinition definition) => new(
         definition, [new(definition.Id) { Range = new(1, 0, 16383), IsConnected = true }],
-        [.. Enumerable.Range(0, definition.Partitions).Select(partition => new DestinationState(definition.Id, partition)
+        [.. Enumerable.Range(0, definition.Partitions)
+            .Select(partition => new DestinationState(definition.Id, partition)
         {
             IsDefined = cluster.State.Cluster!.Changes?.Find(definition.Name) is not null,
             Length = 5_000,

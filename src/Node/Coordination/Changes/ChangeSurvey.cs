@@ -73,7 +73,8 @@ internal sealed class ChangeSurvey
             return;
         }
         _nextMicros = long.MaxValue;
-        Ask([.. catalog.Definitions], states => (Latest, _nextMicros) = (states, _hosts.First.NowMicros + PeriodMicros));
+        Ask([.. catalog.Definitions],
+            states => (Latest, _nextMicros) = (states, _hosts.First.NowMicros + PeriodMicros));
     }
 
     /// <summary>The definitions need not be in the catalog.</summary>
@@ -88,7 +89,8 @@ internal sealed class ChangeSurvey
                 .ToLookup(state => (state.Definition, state.Partition));
             done(Array.ConvertAll(definitions, definition => new ChangeStreamState(
                 definition, [.. backlogs[definition.Id]], [.. Enumerable.Range(0, definition.Partitions)
-                    .Select(partition => destinations[(definition.Id, partition)].MaxBy(state => state.LastSequence))])));
+                    .Select(partition => destinations[(definition.Id, partition)]
+                        .MaxBy(state => state.LastSequence))])));
         }, TimeoutSeconds);
     }
 
@@ -96,7 +98,8 @@ internal sealed class ChangeSurvey
     {
         var destinations = definitions.SelectMany(definition => Enumerable.Range(0, definition.Partitions).Select(
             partition => new Destination(
-                definition, partition, HashSlot.Of(Encoding.UTF8.GetBytes(definition.DestinationOf(partition)))))).ToArray();
+                definition, partition, HashSlot.Of(Encoding.UTF8.GetBytes(definition.DestinationOf(partition))))))
+                .ToArray();
         var (report, left) = (new ChangeReport([], []), _hosts.All.Length);
         foreach (var host in _hosts.All)
         {

@@ -28,7 +28,8 @@ internal sealed class LoopRelays
             return relay;
         if (group.Shard is not null && _meta.Record.Shards.TryGetValue((int)group.Id, out var shard)
             && ShardRelay.Leads(group))
-            return _relays[group] = new ShardRelay(_meta, _forwarder, group, new(shard.Id, shard.FirstSlot, shard.LastSlot));
+            return _relays[group] = new ShardRelay(
+                _meta, _forwarder, group, new(shard.Id, shard.FirstSlot, shard.LastSlot));
         _relays.Remove(group);
         return null;
     }

@@ -83,7 +83,8 @@ internal sealed class OutboxSender(
 
         void Read()
         {
-            var reached = outbox.WriteBatch(request.Arguments, machine.Store, Sent, applied, hasChanges ? BatchBytesMax : 0);
+            var reached = outbox.WriteBatch(
+                request.Arguments, machine.Store, Sent, applied, hasChanges ? BatchBytesMax : 0);
             _batch = (reached, hasChanges, IsPartial: reached < applied);
         }
     }
@@ -95,7 +96,8 @@ internal sealed class OutboxSender(
         if (_hasFailed)
         {
             _failure = (_failure?.SinceMicros ?? nowMicros, ErrorOf(request));
-            _retryMicros = nowMicros + Math.Clamp(nowMicros - _failure.Value.SinceMicros, RetryMicrosMin, RetryMicrosMax);
+            _retryMicros = nowMicros
+                + Math.Clamp(nowMicros - _failure.Value.SinceMicros, RetryMicrosMin, RetryMicrosMax);
             return;
         }
         (Sent, _touchMicros) = (Math.Max(Sent, batch.Reached), nowMicros + TouchMicros);

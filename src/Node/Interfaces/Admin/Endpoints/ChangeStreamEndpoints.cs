@@ -75,7 +75,8 @@ internal sealed class ChangeStreamEndpoints(AdminContext context)
     private ChangeDefinition DefinitionOf(string name, ChangeStreamRequest request)
     {
         // A colon would let the partitions of one stream have the name of another.
-        if (name.Length is 0 or > NameLengthMax || !name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.'))
+        if (name.Length is 0 or > NameLengthMax
+            || !name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.'))
             throw AdminProblem.BadBody($"name '{name}': must be 1 to {NameLengthMax} letters, digits or any of - _ .");
         if (request is { AllDatabases: true, Database: not null })
             throw AdminProblem.BadBody("database and allDatabases cannot be combined");
@@ -103,7 +104,8 @@ internal sealed class ChangeStreamEndpoints(AdminContext context)
     {
         var state = await AwaitAsync(
             wanted, state => !state.Partitions.Contains(null),
-            _ => $"the shard of {ChangeDefinition.KeyPrefix}{wanted.Name} is not available, so nothing was changed", stop);
+            _ => $"the shard of {ChangeDefinition.KeyPrefix}{wanted.Name} is not available, so nothing was changed",
+            stop);
         // Another caller may just have created the same stream.
         if (state.Partitions.FirstOrDefault(partition => partition!.IsOccupied) is { } occupied
             && (await context.ReadAsync(stop)).View.Changes.Find(wanted.Name) is null)

@@ -46,7 +46,8 @@ internal static class ChangeStreamViews
             if (stream.Problem is not null || stream.DelaySeconds > DelaySecondsMax)
             {
                 blocked.Add($"{Phrases.Bytes(stream.BacklogBytes)} of changes are waiting for the stream {stream.Name}"
-                    + (stream.Problem is null ? $" for {Phrases.Duration(stream.DelaySeconds)}" : $": {stream.Problem}"));
+                    + (stream.Problem is null ? $" for {Phrases.Duration(stream.DelaySeconds)}"
+                        : $": {stream.Problem}"));
             }
             behind.AddRange(stream.Groups.Where(group => group.LimitShare >= LimitShareMax).Take(3).Select(group =>
                 $"the group {group.Name} of the stream {stream.Name} is {group.Lag} entries behind, "
@@ -63,7 +64,8 @@ internal static class ChangeStreamViews
         .OfType<DestinationState>().SelectMany(stream => stream.Groups, (stream, lag) => (Stream: stream, Lag: lag))
         .GroupBy(part => part.Lag.Name, (name, parts) => new ChangeGroupView(
             name, parts.Sum(part => part.Lag.Lag), parts.Max(part => part.Lag.AgeMs) / 1000.0,
-            parts.Sum(part => part.Lag.Missed), parts.Max(part => LimitShare(state.Definition, part.Stream, part.Lag))));
+            parts.Sum(part => part.Lag.Missed),
+            parts.Max(part => LimitShare(state.Definition, part.Stream, part.Lag))));
 
     private static double LimitShare(ChangeDefinition definition, DestinationState stream, GroupLag group)
     {
