@@ -7,7 +7,7 @@ namespace ShardStore.Style.Tests;
 public partial class DocsTests
 {
     /// <summary>The length of the list in PlantedBugs/cases.txt, which planted bugs refer to by number.</summary>
-    private const int Cases = 82;
+    private const int Cases = 83;
 
     [GeneratedRegex(@"\]\(([^)\s]+)\)")]
     private static partial Regex Link();

@@ -3,7 +3,7 @@ import contextlib
 import sys
 import time
 
-import redis
+import redis  # type: ignore[import]
 
 client = redis.RedisCluster(host="127.0.0.1", port=int(sys.argv[1]), decode_responses=True)
 position = "0"

@@ -207,6 +207,7 @@ internal sealed class TestCluster : IClock
         {
             return new MetaView
             {
+                Changes = ChangeStreamLedger.CatalogOf(State.Cluster),
                 FoundingShards = State.FoundingShards,
                 IsLeader = node == LeaderNode,
                 LeaderNode = LeaderNode,
