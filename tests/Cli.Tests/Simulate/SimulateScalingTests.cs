@@ -21,13 +21,22 @@ public class SimulateScalingTests
         var traces = report.GetProperty("traces").EnumerateArray().Select(trace => trace.GetProperty("results"));
         Assert.Equal(2, traces.Count());
         Assert.Equal(
-            ["static", "reactive", "predictive", "oracle"], totals.Select(row => $"{row.GetProperty("strategy")}"));
+            ["static", "reactive", "predictive", "oracle", "stabilized"],
+            totals.Select(row => $"{row.GetProperty("strategy")}"));
         foreach (var figure in new[] { "node_hours", "overloaded_minutes" })
         {
             Assert.All(totals, (row, at) => Assert.Equal(
                 traces.Sum(results => results[at].GetProperty(figure).GetDouble()),
                 row.GetProperty(figure).GetDouble(), precision: 6));
         }
+        var sizes = report.GetProperty("sizes").EnumerateArray().ToList();
+        Assert.Equal([8, 12, 16, 20, 24], sizes.Select(size => size.GetProperty("max_nodes").GetInt32()));
+        Assert.Equal(
+            1 - (Minutes(strategy: 2) / Minutes(strategy: 1)),
+            report.GetProperty("reductions")[0].GetProperty("share").GetDouble(), precision: 6);
+
+        double Minutes(int strategy) =>
+            sizes.Sum(size => size.GetProperty("results")[strategy].GetProperty("overloaded_minutes").GetDouble());
     }
 
     [Theory]

@@ -20,7 +20,8 @@ internal static class ScalingCommand
 
     private static readonly Setting<int> s_maxNodes = SettingKinds.Whole(
         "max-nodes", "nodes", 12, (1, ScalingRules.NodesMax),
-        "Size of the largest cluster. Each trace is scaled so that its peak fills this cluster to the threshold.");
+        "Size of the largest cluster. Each trace is scaled so that its peak fills this cluster to the threshold. "
+        + "The summary also covers sizes from two thirds of this to twice as many.");
 
     public static Command Build(Func<string, string?> environment)
     {
@@ -67,10 +68,9 @@ internal static class ScalingCommand
         {
             using var run = new SimulateRun(options, progress);
             var traces = run.Begin().Each(
-                (load, advanced) => new TraceScores(
-                    load.Demand.Name, load.Demand.ScoredSteps * load.Demand.StepSeconds / 3600,
-                    new ScalingSimulation(load.Demand, options.Policy, 60 * leadMinutes)
-                        .Run(run.Forecaster(1), advanced)),
+                (load, advanced) => TraceScores.Of(
+                    load.Demand, options.Policy.Scaling.MaxNodes,
+                    ScalingSimulation.Run(load.Demand, options.Policy, 60 * leadMinutes, run.Forecaster(1), advanced)),
                 stop);
             var rules = options.Policy.Scaling;
             return new ScalingReport(leadMinutes, rules.MinNodes, rules.MaxNodes, options.Policy.Triggers.Threshold)
