@@ -3,10 +3,10 @@ namespace ShardStore.Balancer;
 /// <summary>
 /// Learns how much work a core of each node does, relative to a core of the typical node. The speeds are the weighted
 /// least-squares solution of the comparisons in <see cref="SpeedEvidence"/>. A speed determines the node's fair share,
-/// so it changes only on clear evidence, and equal nodes keep a speed of exactly 1. It is not thread-safe.
+/// so it changes only on clear evidence that the CPU of the process confirms, and fades without evidence. Equal nodes
+/// keep a speed of exactly 1. It is not thread-safe.
 /// </summary>
-/// <param name="recorded">The speed that an earlier controller has learned, if any. It holds until there is evidence
-/// against it.</param>
+/// <param name="recorded">The speed that an earlier controller has learned, if any.</param>
 public sealed class NodeSpeeds(Func<NodeId, double?>? recorded = null)
 {
     public const double Min = 0.5;
@@ -25,7 +25,11 @@ public sealed class NodeSpeeds(Func<NodeId, double?>? recorded = null)
     private const double UsualFactor = 1.25;
     private const double ChangeFactorMin = 1.1;
 
+    /// <summary>A speed that has had no support for so long goes half of the way back to 1.</summary>
+    private const int FadeSamples = 3_600;
+
     private readonly SpeedEvidence _evidence = new();
+    private readonly Dictionary<NodeId, long> _supportedSamples = [];
     private readonly Dictionary<NodeId, double> _learned = [];
     private long _samples;
 
@@ -37,9 +41,14 @@ public sealed class NodeSpeeds(Func<NodeId, double?>? recorded = null)
         _evidence.Observe(second);
         if (++_samples % SolveEverySamples != 0)
             return;
-        foreach (var gone in _learned.Keys.Except(second.Nodes.Select(node => node.Id)).ToArray())
+        foreach (var gone in _supportedSamples.Keys.Except(second.Nodes.Select(node => node.Id)).ToArray())
+        {
             _learned.Remove(gone);
+            _supportedSamples.Remove(gone);
+        }
         Solve(_evidence.Comparisons(second));
+        foreach (var node in second.Nodes)
+            Fade(node.Id);
     }
 
     /// <summary>Converts the cores of a snapshot into those of a node with a speed of 1. A shard then costs the same on
@@ -62,6 +71,17 @@ public sealed class NodeSpeeds(Func<NodeId, double?>? recorded = null)
         };
     }
 
+    private static double SpeedOf(double log) =>
+        Math.Abs(log) < Math.Log(UsualFactor) ? 1 : Math.Clamp(Math.Exp(log), Min, Max);
+
+    private void Fade(NodeId node)
+    {
+        if (Of(node) == 1 || !_supportedSamples.TryGetValue(node, out var since))
+            _supportedSamples[node] = _samples;
+        else if (_samples - since >= FadeSamples)
+            (_learned[node], _supportedSamples[node]) = (SpeedOf(Math.Log(Of(node)) / 2), _samples);
+    }
+
     /// <summary>Uses Gauss-Seidel iteration on the logarithms of the speeds.</summary>
     private void Solve(List<SpeedComparison> comparisons)
     {
@@ -82,12 +102,18 @@ public sealed class NodeSpeeds(Func<NodeId, double?>? recorded = null)
         }
         // Comparisons determine only the ratios. The unit is chosen so that the median node keeps its speed.
         var offset = nodes.Select(node => logs[node.Id] - node.Current).Order().ElementAt(nodes.Length / 2);
+        var usualShare = nodes.Select(node => _evidence.LogAttributedShare(node.Id))
+            .Order().ElementAt(nodes.Length / 2);
         foreach (var (id, _, precision, current) in nodes)
         {
-            var estimate = logs[id] - offset;
-            if (Math.Abs(estimate - current) < Math.Max(Math.Log(ChangeFactorMin), SigmasMin / Math.Sqrt(precision)))
-                continue;
-            _learned[id] = Math.Abs(estimate) < Math.Log(UsualFactor) ? 1 : Math.Clamp(Math.Exp(estimate), Min, Max);
+            // A slower core slows the whole process. If only the shards seem to cost more, their timing was disturbed.
+            var ofShards = logs[id] - offset;
+            var ofProcess = ofShards + _evidence.LogAttributedShare(id) - usualShare;
+            var estimate = Math.Clamp(ofProcess, Math.Min(0, ofShards), Math.Max(0, ofShards));
+            if (Math.Abs(estimate - current) >= Math.Max(Math.Log(ChangeFactorMin), SigmasMin / Math.Sqrt(precision)))
+                _learned[id] = SpeedOf(estimate);
+            if (Math.Abs(estimate - Math.Log(Of(id))) < Math.Abs(estimate))
+                _supportedSamples[id] = _samples;
         }
     }
 }

@@ -45,6 +45,7 @@ internal sealed class SpeedEvidence
 
     private readonly ShardTable<(Tenure Current, Tenure Previous)> _shards = new();
     private readonly List<(SpeedComparison Comparison, long Sample)> _transfers = [];
+    private readonly Dictionary<NodeId, (double Attributed, double Process)> _cores = [];
     private long _sample;
 
     public void Observe(ClusterSnapshot second)
@@ -52,11 +53,22 @@ internal sealed class SpeedEvidence
         _sample++;
         var index = NodeIndex.Of(second.Nodes.AsSpan());
         var tenures = _shards.Follow(second.Shards);
+        var attributed = new double[second.Nodes.Length];
         for (var i = 0; i < tenures.Length; i++)
         {
             var shard = second.Shards[i];
-            if (index.TryFind(shard.Leader, out var leader))
-                Observe(ref tenures[i].Current, ref tenures[i].Previous, shard, second.Nodes[leader]);
+            if (!index.TryFind(shard.Leader, out var leader))
+                continue;
+            Observe(ref tenures[i].Current, ref tenures[i].Previous, shard, second.Nodes[leader]);
+            attributed[leader] += shard.AttributedCpuCores ?? 0;
+        }
+        foreach (var node in _cores.Keys.Where(IsOutdated).ToArray())
+            _cores.Remove(node);
+        foreach (var (at, node) in second.Nodes.Index().Where(each => each.Item.IsSteady))
+        {
+            var (ofShards, ofProcess) = _cores.GetValueOrDefault(node.Id);
+            _cores[node.Id] = (double.Lerp(ofShards, attributed[at], 1.0 / Samples),
+                double.Lerp(ofProcess, node.Used.CpuCores, 1.0 / Samples));
         }
         _transfers.RemoveAll(transfer => _sample - transfer.Sample > TransferAgeSamplesMax
             || IsOutdated(transfer.Comparison.Node) || IsOutdated(transfer.Comparison.Reference));
@@ -65,6 +77,10 @@ internal sealed class SpeedEvidence
         // A node that starts may have been given another machine.
         bool IsOutdated(NodeId node) => !index.TryFind(node, out var at) || second.Nodes[at].IsStarting;
     }
+
+    /// <summary>The logarithm of the share of a process's recent CPU that the node attributes to its shards.</summary>
+    public double LogAttributedShare(NodeId node) =>
+        _cores.GetValueOrDefault(node) is ( > 0, > 0) and var (shards, process) ? Math.Log(shards / process) : 0;
 
     /// <param name="second">The one that was observed last.</param>
     public List<SpeedComparison> Comparisons(ClusterSnapshot second) =>

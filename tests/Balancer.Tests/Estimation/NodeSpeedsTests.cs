@@ -11,6 +11,9 @@ public class NodeSpeedsTests
     /// <summary>By shard, from 0.</summary>
     private int[] _leaders = [.. Enumerable.Range(0, 24).Select(shard => (shard % 4) + 1)];
 
+    /// <summary>By how much node 1 overstates the CPU of its shards.</summary>
+    private double _timingError = 1;
+
     private double[] Speeds => [.. Enumerable.Range(1, 4).Select(node => _speeds.Of(new NodeId(node)))];
 
     [Theory]
@@ -23,6 +26,29 @@ public class NodeSpeedsTests
         Pass(80, (_, node) => node == 1 ? factor : 1);
         Assert.Equal(speed, Speeds[0], 0.03);
         Assert.Equal([1, 1, 1], Speeds[1..]);
+    }
+
+    [Theory]
+    [InlineData(0.4)]
+    [InlineData(3)]
+    public void A_cost_that_the_CPU_of_the_process_does_not_confirm_changes_no_speed(double factor)
+    {
+        _timingError = factor;
+        Pass(200, (_, _) => 1);
+        Assert.Equal([1, 1, 1, 1], Speeds);
+    }
+
+    [Fact]
+    public void A_speed_fades_only_without_evidence()
+    {
+        Pass(4_000, (_, node) => node == 1 ? 2 : 1);
+        Assert.Equal(0.5, Speeds[0], 0.03);
+
+        _leaders = [];
+        Pass(3_700, (_, _) => 1);
+        Assert.Equal(0.71, Speeds[0], 0.03);
+        Pass(3_700, (_, _) => 1);
+        Assert.Equal([1, 1, 1, 1], Speeds);
     }
 
     [Fact]
@@ -78,7 +104,7 @@ public class NodeSpeedsTests
         var snapshot = _speeds.Apply(Second((_, node) => node == 1 ? 2 : 1, null, 0));
         Assert.Equal([0.5, 1, 1, 1], snapshot.Nodes.Select(node => node.CapacityCores));
         Assert.All(snapshot.Shards, shard => Assert.Equal(0.05, shard.AttributedCpuCores!.Value, 0.006));
-        Assert.All(snapshot.Nodes, node => Assert.Equal(0.1, node.Used.CpuCores / node.CapacityCores, 9));
+        Assert.All(snapshot.Nodes, node => Assert.Equal(0.1, node.Used.CpuCores, 0.011));
     }
 
     private void Pass(int seconds, Func<int, int, double> cost, Func<int, double>? utilization = null, int starting = 0)
@@ -90,9 +116,12 @@ public class NodeSpeedsTests
     private ClusterSnapshot Second(Func<int, int, double> cost, Func<int, double>? utilization, int starting)
     {
         var cluster = new TestCluster().AddNodes(4);
+        var used = new double[5];
         foreach (var (shard, leader) in _leaders.Index())
         {
             var cores = 0.05 * cost(shard, leader) * (0.9 + (0.2 * _random.NextDouble()));
+            used[leader] += 2 * cores;
+            cores *= leader == 1 ? _timingError : 1;
             cluster.AddShard(0.1, [leader]).ChangeShard(shard + 1, load => load with { AttributedCpuCores = cores });
         }
         var snapshot = cluster.Snapshot();
@@ -101,6 +130,7 @@ public class NodeSpeedsTests
             Nodes = [.. snapshot.Nodes.Select(node => node with
             {
                 IsStarting = node.Id.Value == starting,
+                Used = node.Used with { CpuCores = used[node.Id.Value] },
                 Utilization = node.Utilization with { Cpu = utilization?.Invoke(node.Id.Value) ?? 0.5 },
             })],
         };
