@@ -22,8 +22,16 @@ public sealed class NodeSizing
     /// <summary>What a node uses without requests.</summary>
     private const double IdleCores = 0.03;
 
-    /// <summary>Parsing, the network and garbage collection may raise the cost of a request by this factor.</summary>
-    private const double UnattributedFactorMax = 3;
+    /// <summary>The wake-ups, system calls and syncs of a lone request take up to this many times the CPU that its
+    /// shard accounts for. Any more is not caused by requests.</summary>
+    private const double BatchedFactorMax = 10;
+
+    /// <summary>The estimate for more than this many times the highest measured load is uncertain.</summary>
+    private const double CertainFactor = 2;
+
+    /// <summary>An uncertain estimate is limited to this many times the largest certain one, or the smallest
+    /// replicated cluster. The next stage follows when a higher load has been measured.</summary>
+    private const double StageFactor = 3, StageNodesMin = 3;
 
     /// <summary>The measured CPU is smoothed, so it lags behind a rising load.</summary>
     private const double MeasuredSlack = 1.25;
@@ -73,26 +81,38 @@ public sealed class NodeSizing
         Step[] steps = [.. Enumerable.Range(1, ops?.Steps ?? 0).Select(step => StepOf(ops!, step, nowMs))];
         var needs = ops?.Values.Select((value, at) => Need(value, peak, steps[at / width])).ToArray()
             ?? [.. Enumerable.Repeat(now, width)];
+        var measuredOps = Math.Max(Math.Max(currentOps, recentPeakOps), peak?.OpsPerSecond ?? 0);
+        var certain = Need(CertainFactor * measuredOps, peak, Present).Nodes;
+        foreach (ref var need in needs.AsSpan())
+        {
+            if (need.Resource == Resource.Cpu)
+                need.Nodes = Math.Min(need.Nodes, StageFactor * Math.Max(certain, StageNodesMin));
+        }
+        var error = peak is null ? ExtrapolationError : InterpolationError;
         for (var row = 0; row < needs.Length; row += width)
-            AddCostError(needs.AsSpan(row, width), now.Nodes, peak is null ? ExtrapolationError : InterpolationError);
+            AddCostError(needs.AsSpan(row, width), (now.Nodes, certain), error);
         var shape = ops ?? new QuantileForecast(
             _horizonSeconds, ForecastLevels.All, [], "current", ForecastState.NotEnoughHistory);
         var medians = needs.Where((_, at) => at % width == ForecastLevels.MedianColumn);
         return new NodeDemand(shape with { Values = [.. needs.Select(need => need.Nodes)] }, now.Nodes, recent.Nodes)
         {
             Resources = [now.Resource, .. medians.Select(need => need.Resource)],
+            CertainMax = certain,
         };
     }
 
-    /// <summary>The errors of the cost and of the forecast are independent, so their squares add up.</summary>
-    private static void AddCostError(Span<(double Nodes, Resource Resource)> quantiles, double now, double error)
+    /// <summary>The errors of the cost and of the forecast are independent, so their squares add up. The uncertain part
+    /// of an estimate gets no margin, because that would multiply a guess.</summary>
+    private static void AddCostError(
+        Span<(double Nodes, Resource Resource)> quantiles, (double Now, double Certain) known, double error)
     {
         var (median, resource) = quantiles[ForecastLevels.MedianColumn];
-        if (resource != Resource.Cpu || median <= now)
+        var added = Math.Min(median, known.Certain) - known.Now;
+        if (resource != Resource.Cpu || added <= 0)
             return;
         for (var column = ForecastLevels.MedianColumn + 1; column < quantiles.Length; column++)
         {
-            var ofCost = Gauss.Sigmas(ForecastLevels.All[column]) * error * (median - now);
+            var ofCost = Gauss.Sigmas(ForecastLevels.All[column]) * error * added;
             quantiles[column].Nodes = median + double.Hypot(quantiles[column].Nodes - median, ofCost);
         }
     }
@@ -120,20 +140,26 @@ public sealed class NodeSizing
         return highest;
     }
 
-    /// <summary>Requests are batched, so each one costs less CPU in a busy cluster than in an idle one.</summary>
+    /// <summary>Requests are batched, so each one costs less CPU in a busy cluster than in an idle one. Until a second
+    /// level of load has been measured, the CPU that they share is assumed to grow with their square root, as it does
+    /// for GET and SET.</summary>
     private double Amount(ResourceModel model, double ops, PeakUse? peak, int step, double added)
     {
         if (model.Resource.IsFilled())
             return model.Constant + added;
         if (model.Resource != Resource.Cpu || ops <= _snapshotOps
             || peak is null || peak.OpsPerSecond <= PeakRatioMin * _snapshotOps)
-        {
-            var perOp = model.PerOp[Math.Min(step, model.PerOp.Length - 1)] + added;
-            return model.Constant + (ops * model.Factor * perOp);
-        }
-        var now = Amount(model, _snapshotOps, peak, step, added);
+            return Modeled(ops);
+        var now = Modeled(_snapshotOps);
         var atPeak = Math.Max(now, peak.Cores - (peak.Nodes * model.Overhead));
-        return double.Lerp(now, atPeak, (ops - _snapshotOps) / (peak.OpsPerSecond - _snapshotOps));
+        // The line through two close measurements would carry their noise far beyond them.
+        return ops > peak.OpsPerSecond && Modeled(peak.OpsPerSecond) is > 0 and var expected
+            ? atPeak * Modeled(ops) / expected
+            : double.Lerp(now, atPeak, (ops - _snapshotOps) / (peak.OpsPerSecond - _snapshotOps));
+
+        double Modeled(double load) => model.Constant
+            + (model.Batched > 0 ? model.Batched * Math.Sqrt(Math.Max(0, load) / _snapshotOps) : 0)
+            + (load * model.Factor * (model.PerOp[Math.Min(step, model.PerOp.Length - 1)] + added));
     }
 
     /// <summary>Null if no running node has a limit for the resource.</summary>
@@ -148,35 +174,38 @@ public sealed class NodeSizing
         var background = live.Select(curves.Background).Order().ElementAt((live.Length - 1) / 2);
         var entry = curves.EntryPerOp();
         double[] costs = [.. state.Shards.Select((_, at) => CostChanges.CostOf(state, curves, at) + entry)];
-        var factor = 1.0;
+        var (batched, factor) = (0.0, 1.0);
         if (curves.Resource == Resource.Cpu)
-            (background, factor) = Reconcile(state, live, background, costs);
+            (background, batched, factor) = Reconcile(state, live, background, costs);
         var overhead = Math.Clamp(background, 0, OverheadShareMax * limit);
         return new ResourceModel(curves.Resource, limit - overhead, overhead)
         {
             Constant = (live.Length * (background - overhead)) + (curves.IsFilled ? costs.Sum() : 0),
             Changes = new CostChanges(state, curves),
             Factor = factor,
+            Batched = batched,
             PerOp = curves.IsFilled ? [] : [.. _stepOps.Select((_, step) => MeanCost(state, costs, step))],
         };
     }
 
-    /// <summary>Compares the CPU costs with what the nodes really use. Returns the background that is left, and the
-    /// factor that corrects the costs.</summary>
-    private static (double Background, double Factor) Reconcile(
+    /// <summary>Compares the CPU costs with what the nodes really use. Returns the background that is left, the
+    /// CPU that requests share, and the factor that corrects the costs.</summary>
+    private static (double Background, double Batched, double Factor) Reconcile(
         PlanState state, int[] live, double background, double[] costs)
     {
         var served = state.Shards.Zip(costs, (shard, cost) => shard.PresentOps * cost).Sum();
         if (served <= 0)
-            return (background, 1);
+            return (background, 0, 1);
         // Most of what no shard explains still grows with the requests.
-        var added = Math.Min(
-            live.Length * (background - Math.Clamp(background, 0, IdleCores)), (UnattributedFactorMax - 1) * served);
+        var batched = Math.Min(live.Length * Math.Max(0, background - IdleCores), BatchedFactorMax * served);
+        // A negative background means that the costs are too high.
+        var excess = Math.Min(live.Length * Math.Max(0, -background), served);
         // Costs are learned slowly, so they stay too high for minutes after a burst of expensive requests.
         var measured = MeasuredSlack * live.Sum(node => state.Nodes[node].Used.CpuCores);
         var modeled = served + (live.Length * background);
         var factor = modeled > measured && measured > 0 ? measured / modeled : 1;
-        return (factor * (background - (added / live.Length)), factor * Math.Max(0, 1 + (added / served)));
+        var left = Math.Max(0, background) - (batched / live.Length);
+        return (factor * left, factor * batched, factor * (1 - (excess / served)));
     }
 
     /// <summary>Each shard counts with its part of the requests in that step. Step 0 is the present.</summary>
@@ -193,6 +222,9 @@ public sealed class NodeSizing
 
         /// <summary>Corrects the cost of a request.</summary>
         public required double Factor { get; init; }
+
+        /// <summary>What the measured requests use together, beyond their own costs.</summary>
+        public required double Batched { get; init; }
 
         public required double[] PerOp { get; init; }
     }

@@ -33,6 +33,9 @@ public sealed record NodeDemand(QuantileForecast Forecast, double Now, double Re
     /// <summary>The resource that needs the most nodes: now, and then for each step. Empty means CPU.</summary>
     public ImmutableArray<Resource> Resources { get; init; } = [];
 
+    /// <summary>A higher need for CPU lies far beyond the loads whose cost has been measured.</summary>
+    public double CertainMax { get; init; } = double.PositiveInfinity;
+
     internal Resource ResourceAt(int step) => Resources.IsEmpty ? Resource.Cpu : Resources[step];
 }
 
@@ -63,6 +66,9 @@ public readonly record struct ScaleTarget(int Nodes, ScaleCause Cause)
 
     public bool HasUnusedReservations { get; init; }
 
+    /// <inheritdoc cref="NodeDemand.CertainMax"/>
+    public bool IsUncertain { get; init; }
+
     public string Reason => Cause switch
     {
         ScaleCause.Forecast when AheadSeconds >= 1 =>
@@ -77,7 +83,8 @@ public readonly record struct ScaleTarget(int Nodes, ScaleCause Cause)
     };
 
     private string Fills => FormattableString.Invariant($"needs the {Resource.Words()} of {Load:0.0} nodes")
-        + (HasUnusedReservations ? ", including the reservations of tenants" : "");
+        + (HasUnusedReservations ? ", including the reservations of tenants" : "")
+        + (IsUncertain ? " (uncertain, because the cluster has not served half of that load yet)" : "");
 }
 
 /// <summary>The resource that the present nodes run out of first, or else the one that comes closest.</summary>

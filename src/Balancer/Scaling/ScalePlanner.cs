@@ -153,9 +153,11 @@ public sealed class ScalePlanner
             : new ScaleTarget(_input.PlacementNodes, ScaleCause.Placement);
         if (target.Nodes > rules.Ceiling)
             target = target with { Nodes = rules.Ceiling, Cause = ScaleCause.MaxNodes };
-        return target.Nodes >= floor.Nodes
-            ? target with { HasUnusedReservations = _input.HasUnusedReservations }
-            : floor;
+        return target.Nodes < floor.Nodes ? floor : target with
+        {
+            HasUnusedReservations = _input.HasUnusedReservations,
+            IsUncertain = target.Resource == Resource.Cpu && target.Load > _input.Demand.CertainMax + Tolerance,
+        };
     }
 
     private ScaleTarget Measured(double load, ScaleCause cause) =>

@@ -11,11 +11,32 @@ public sealed class NodeSizingTests
         new TestCluster().AddNodes(3).AddShard(0.4, [1, 2, 3]).AddShard(0.4, [2, 3, 1]).AddShard(0.4, [3, 1, 2]);
 
     [Fact]
-    public void CPU_beyond_that_of_an_idle_node_grows_with_the_requests()
+    public void CPU_that_no_shard_explains_grows_with_the_square_root_of_the_requests()
     {
         Assert.Equal(2.4 / 0.72, Demand(24_000).Now, 6);
         ChangeNodes(node => node with { BackgroundCores = 0.1, LatelyUnexplainedCores = 0.1 });
-        Assert.Equal(2 * (1.2 + (3 * 0.07)) / (0.72 - 0.03), Demand(24_000).Now, 6);
+        Assert.Equal(((4 * 1.2) + (2 * 3 * 0.07)) / (0.72 - 0.03), Demand(48_000).Now, 6);
+    }
+
+    /// <summary>7,200 requests per second fill a node, and 12,000 are served now.</summary>
+    [Theory]
+    [InlineData(21_600, 0, 3, false)]
+    [InlineData(57_600, 0, 8, true)]
+    [InlineData(720_000, 0, 10, true)]
+    [InlineData(720_000, 72_000, 60, true)]
+    [InlineData(720_000, 360_000, 100, false)]
+    public void An_estimate_beyond_the_measured_loads_is_uncertain_and_grows_in_stages(
+        double ops, double peakOps, double nodes, bool isUncertain)
+    {
+        var forecast = new QuantileForecast(
+            300, ForecastLevels.All, [.. ForecastLevels.All.Select(_ => ops)], "test", ForecastState.Ok);
+        var peak = peakOps > 0 ? new PeakUse(peakOps, Cores: peakOps / 10_000, Nodes: 3) : null;
+
+        var demand = new NodeSizing(_cluster.Snapshot(), TestCluster.NowMs).Demand(forecast, 12_000, 0, peak);
+
+        var target = new ScalePlanner(new(demand, 3, 900, BalancingPolicy.Default)).Target();
+        Assert.Equal(nodes, target.Load, 6);
+        Assert.Equal(isUncertain, target.Reason.Contains("uncertain"));
     }
 
     [Fact]
@@ -45,7 +66,8 @@ public sealed class NodeSizingTests
         Assert.Equal(4.8 / 0.72, new NodeSizing(snapshot, TestCluster.NowMs).NodesFor(48_000, null), 2);
     }
 
-    /// <summary>The peak really needs 5.3 nodes, and its requests are forecast exactly.</summary>
+    /// <summary>The peak really needs 5.3 nodes. Its requests are forecast exactly, and half of them have been served.
+    /// </summary>
     [Theory]
     [InlineData(3)]
     [InlineData(6)]
@@ -54,7 +76,7 @@ public sealed class NodeSizingTests
         double[] ops = [.. ForecastLevels.All.Select(_ => 0.8 * 5.3 * 7200)];
         var forecast = new QuantileForecast(300, ForecastLevels.All, ops, "test", ForecastState.Ok);
 
-        var demand = new NodeSizing(_cluster.Snapshot(), TestCluster.NowMs).Demand(forecast, 12_000, 0, null);
+        var demand = new NodeSizing(_cluster.Snapshot(), TestCluster.NowMs).Demand(forecast, 12_000, 16_000, null);
 
         Assert.Equal(6, new ScalePlanner(new(demand, nodes, 900, BalancingPolicy.Default)).Target().Nodes);
     }

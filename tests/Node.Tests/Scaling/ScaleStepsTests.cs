@@ -54,7 +54,7 @@ public sealed class ScaleStepsTests
     }
 
     [Fact]
-    public void A_failure_is_no_longer_reported_when_an_empty_node_makes_another_attempt_pointless()
+    public void A_failure_is_no_longer_reported_when_too_few_shards_make_another_attempt_pointless()
     {
         _world.Load = 5;
         _world.Run(20);
@@ -62,14 +62,28 @@ public sealed class ScaleStepsTests
         for (var second = 0; second < 3; second++)
             _world.Turn(hasEffect: false, "broken");
         Assert.NotNull(_world.Record.Problem);
-        var shard = _world.Cluster.State.Shards[1];
-        _world.Cluster.Replace(shard with { Replicas = [.. shard.Replicas.Take(3)] });
+        foreach (var shard in _world.Cluster.State.Shards.Values.ToArray())
+            _world.Cluster.Replace(shard with { Replicas = [.. shard.Replicas.Take(shard.Id == 1 ? 3 : 0)] });
 
         for (var second = 0; second < 10; second++)
             _world.Turn();
 
         Assert.True(_world.Record is { Operation: null, Problem: null }, $"{_world.Record}");
-        Assert.Equal($"{_world.View.Nodes[^1].Name} has no shards yet", _world.Steps().Next().WaitsBecause);
+        Assert.EndsWith("a shard must be split first", _world.Steps().Next().WaitsBecause);
+    }
+
+    [Fact]
+    public void An_empty_node_does_not_stop_the_growth_while_another_one_has_several_replicas()
+    {
+        _world.Load = 5;
+        _world.Run(20);
+        var shard = _world.Cluster.State.Shards[1];
+        _world.Cluster.Replace(shard with { Replicas = [.. shard.Replicas.Take(3)] });
+        _world.Load = 6;
+
+        _world.Turn();
+
+        Assert.Equal(ScaleStage.Starting, _world.Record.Operation?.Stage);
     }
 
     [Fact]

@@ -57,10 +57,11 @@ internal sealed class ScaleSteps(
 
     private ScalingRecord Healthy => _record with { Problem = null, Failures = 0, RetryAtMs = 0 };
 
-    /// <summary>A further node would not relieve the load as long as the balancer has no use for this one.</summary>
-    private NodeRecord? Unused => plan is { Target.Load: > 0, Unusable: 0 }
-        ? view.Nodes.FirstOrDefault(node => !node.Draining && ReplicasOn(at => at == node.Number) == 0)
-        : null;
+    /// <summary>No further node can relieve the load if a node is left over although none has two replicas. An empty
+    /// node alone does not prove that, because it may be in the wrong zone.</summary>
+    private bool LacksShards => plan is { Target.Load: > 0, Unusable: 0 }
+        && view.Nodes.Any(node => !node.Draining && ReplicasOn(at => at == node.Number) == 0)
+        && view.Nodes.All(node => ReplicasOn(at => at == node.Number) <= 1);
 
     public ScaleStep Next() => _record.Operation switch
     {
@@ -88,14 +89,15 @@ internal sealed class ScaleSteps(
     private ScaleStep WhileIdle()
     {
         var isAutomatic = rules.Mode == ScalingMode.Automatic;
-        var isSettled = Allowed == Members || (Allowed > Members && Unused is not null);
+        var isSettled = Allowed == Members || (Allowed > Members && LacksShards);
         if (_record.Problem is not null && (!isAutomatic || (isSettled && nowMs >= _record.RetryAtMs)))
             return Set(Healthy);
         if (!isAutomatic)
             return s_nothing;
         if (Allowed > Members && nowMs >= _record.RetryAtMs)
         {
-            var obstacle = conditions.AgainstGrowth ?? (Unused is { } empty ? $"{empty.Name} has no shards yet" : null);
+            var obstacle = conditions.AgainstGrowth
+                ?? (LacksShards ? "each replica already has a node of its own, so a shard must be split first" : null);
             return obstacle is null ? Start(view.Nodes.Max(node => node.Number)) : new(WaitsBecause: obstacle);
         }
         return Wanted < Members ? Drain() : s_nothing;
