@@ -13,6 +13,7 @@ public sealed class ReshardPlan(SimulatedCluster cluster)
     /// <summary>More shards would make runs slow, and most of them would hold no key.</summary>
     private const int ShardsMax = 5;
     private const long PauseMicrosMax = 500_000;
+    private const string Reason = "simulated";
     private readonly SimulatedWorld _world = cluster.World;
     private bool _isOver;
 
@@ -27,6 +28,7 @@ public sealed class ReshardPlan(SimulatedCluster cluster)
         {
             var kind = record.Kind == ReshardKind.Split ? "splits" : "merges";
             _world.Counters.Count($"{kind} {record.Stage.ToString().ToLowerInvariant()}");
+            _world.Counters.Count($"{kind} of the balancer", record.Reason == Reason ? 0 : 1);
         }
     }
 
@@ -74,7 +76,7 @@ public sealed class ReshardPlan(SimulatedCluster cluster)
         var shard = Array.Find(shards, each => each.LastSlot >= slot)!;
         var cuts = Enumerable.Range(0, _world.Chance(0.8) ? 1 : ReshardRules.ChildrenMax - 1)
             .Select(_ => _world.Random.Next(shard.FirstSlot, shard.LastSlot) + 1).Distinct().Order();
-        return new StartReshard(ReshardKind.Split, [shard.Id], [.. cuts], "simulated");
+        return new StartReshard(ReshardKind.Split, [shard.Id], [.. cuts], Reason);
     }
 
     private StartReshard Merge(ShardRecord[] shards)
@@ -82,6 +84,6 @@ public sealed class ReshardPlan(SimulatedCluster cluster)
         var at = _world.Random.Next(shards.Length - 1);
         var (lower, upper) = (shards[at].Id, shards[at + 1].Id);
         return new StartReshard(
-            ReshardKind.Merge, _world.Chance(0.5) ? [lower, upper] : [upper, lower], [], "simulated");
+            ReshardKind.Merge, _world.Chance(0.5) ? [lower, upper] : [upper, lower], [], Reason);
     }
 }

@@ -13,6 +13,9 @@ public sealed record RunPlan(int Seed)
     /// <summary>Whether the controller runs its jobs. They replace the random moves and changes of members.</summary>
     public bool WithJobs { get; init; }
 
+    /// <summary>Whether the cluster starts at the level of the previous release.</summary>
+    public bool Upgrades => WithJobs;
+
     /// <summary>Whether a change stream captures some counters.</summary>
     public bool WithChanges => Seed % 3 != 0;
 

@@ -34,6 +34,7 @@ public sealed class Simulator
     private readonly MembershipPlan? _membership;
     private readonly JobPlan? _jobs;
     private readonly ArchivePlan? _archive;
+    private readonly UpgradePlan? _upgrade;
     private readonly KeyProbe _probe;
     private readonly PlayBook _plays;
     private readonly CounterClient _counters;
@@ -59,6 +60,7 @@ public sealed class Simulator
         _membership = plan.WithJobs ? null : new MembershipPlan(_cluster);
         _jobs = plan.WithJobs ? NewJobs(plan, shape.Nodes) : null;
         _archive = plan.WithJobs ? new ArchivePlan(_cluster) : null;
+        _upgrade = plan.Upgrades ? new UpgradePlan(_cluster) : null;
         _draw = new OperationDraw(world, registers: 6, counters: 3);
         _clients = [.. Enumerable.Range(1, Clients).Select(number =>
             new SimulatedClient(_cluster, _history, _draw, number) { UsesCollections = number <= CollectionClients })];
@@ -264,7 +266,8 @@ public sealed class Simulator
             _world.Events.RunUntil(_world.NowMicros + LookMicros);
             missing = _counters.IsIdle && _pipelines.IsIdle && _signals.IsIdle && _changes.IsIdle
                 && _clients.All(client => client.IsIdle)
-                ? _membership?.Missing ?? _jobs?.Missing ?? _transactions.Missing ?? convergence.Missing()
+                ? _upgrade?.Missing ?? _membership?.Missing ?? _jobs?.Missing ?? _transactions.Missing
+                    ?? convergence.Missing()
                 : "clients wait for answers";
             if (missing is null)
                 return;

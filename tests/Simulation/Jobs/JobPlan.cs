@@ -58,7 +58,8 @@ internal sealed class JobPlan
     [
         .. ControllerPlay.Counts, .. Enum.GetValues<CallFate>().Select(fate => $"provider: call that {fate}"),
         "provider: stopped a node that was removed", "fault: node lost for good", "replica moves done",
-        "leader transfers done", $"event: {EventTypes.ScalingDone}", $"event: {EventTypes.ScalingFailed}",
+        "upgrades finalized", "leader transfers done", $"event: {EventTypes.ScalingDone}",
+        $"event: {EventTypes.ScalingFailed}",
     ];
 
     public SimulatedProvider Provider { get; }
@@ -66,6 +67,9 @@ internal sealed class JobPlan
     /// <summary>Whether nodes report their progress, and route by the health of the others. The samples' clock is fast,
     /// so a short fault then takes a node out of service.</summary>
     public bool JudgesHealth { get; init; }
+
+    /// <summary>Whether the operator has chosen the number of shards, so that the balancer splits none.</summary>
+    public bool KeepsShards { get; init; }
 
     /// <summary>The load of the whole cluster.</summary>
     public double Cores { get; set; } = s_loads[0];
@@ -90,8 +94,7 @@ internal sealed class JobPlan
                 return $"scaling is at {record}";
             if (!state.Nodes.Values.Select(member => member.Name).ToHashSet().SetEquals(Provider.Machines))
                 return $"the machines are {string.Join(',', Provider.Machines)}, which are not the members";
-            // A cluster does not grow while the balancer has no use for its newest node.
-            if (plan.Target.Nodes != state.Nodes.Count && waitsBecause?.EndsWith("has no shards yet") != true)
+            if (plan.Target.Nodes != state.Nodes.Count)
                 return $"{state.Nodes.Count} nodes should be {plan.Target.Nodes}: {waitsBecause}";
             return _world.NowMicros - _changedMicros < QuietMicros ? "the balancer keeps moving shards" : null;
         }
@@ -133,7 +136,6 @@ internal sealed class JobPlan
 
     private static BalancingPolicy PolicyOf(int nodesMin, int nodesMax) => new()
     {
-        Splits = SplitMode.Off,
         Triggers = new() { HorizonMinutes = 0.05 },
         Limits = new()
         {
@@ -159,6 +161,7 @@ internal sealed class JobPlan
         var sampler = _samplers[node.Number] = new SimulatedSampler(node, _policy);
         return (JudgesHealth ? WithHealth(node, sampler, founding) : founding) with
         {
+            SplitsByDefault = !KeepsShards,
             Controller = new ControllerSeams(sampler.Balancer, sampler.Loads, sampler, new FailingLogger())
             {
                 Decider = new ScaleDecider(sampler.Telemetry, Provider, s_timing),
@@ -228,7 +231,7 @@ internal sealed class JobPlan
 
     private void OnChanged(MetaState state, MetaCommand? command)
     {
-        if (command is StartMigration or AdvanceMigration or SetScaling)
+        if (command is StartMigration or AdvanceMigration or SetScaling or StartReshard or AdvanceReshard)
             _changedMicros = _world.NowMicros;
         foreach (var number in Provider.Follow(state))
         {

@@ -6,10 +6,6 @@ namespace ShardStore.Simulation.Mutation;
 /// <summary>Activates the planted bugs one at a time, to show that the tests detect each of them.</summary>
 public sealed class BugHunt(SimulationArguments options)
 {
-    /// <summary>Most changes to a node alter the course of every seed, and searching again for all bugs takes too long
-    /// for CI. `--bug ci` therefore searches for only so many of them, which the run's seed selects.</summary>
-    private const int SearchesInCi = 3;
-
     private const int FailureColumns = 100;
 
     /// <summary>Returns 0 if no bug was missed, 1 if one was, and 2 for an unknown name.</summary>
@@ -43,15 +39,11 @@ public sealed class BugHunt(SimulationArguments options)
     {
         var left = bugs.Where(bug => !Report(bug, bug.Test is { } test ? RunTest(bug, test) : RunKnownSeed(bug)))
             .ToArray();
-        var outdated = left.Where(bug => bug.Seed is not null).ToArray();
-        TestSeed.NewRandom().Shuffle(outdated);
-        var postponed = options.Bug == "ci" ? outdated.Skip(SearchesInCi).ToArray() : [];
-        var missed = left.Except(postponed).Where(bug => bug.Seed is null || !Report(bug, Search(bug))).ToArray();
+        // Most changes to a node alter the course of every seed.
+        var missed = left.Where(bug => bug.Seed is null || !Report(bug, Search(bug))).ToArray();
         foreach (var bug in missed)
             Console.WriteLine($"{bug.Name,-30} NOT FOUND");
-        Console.WriteLine(
-            $"{bugs.Length - missed.Length - postponed.Length} of {bugs.Length} planted bugs were found"
-            + (postponed.Length == 0 ? "" : $"; {postponed.Length} have outdated seeds, which --bug all renews"));
+        Console.WriteLine($"{bugs.Length - missed.Length} of {bugs.Length} planted bugs were found");
         return missed.Length == 0;
     }
 

@@ -23,7 +23,7 @@ public sealed class NodeHealthTests
     {
         var shape = ClusterShape.Draw(_world.Random) with { Nodes = 4, Loops = 1 };
         _cluster = new SimulatedCluster(_world, JobPlan.ShapeOf(shape) with { Zones = "aaaaaaaaaaaa" });
-        _jobs = new JobPlan(_cluster, nodesMin: 4, nodesMax: 4) { JudgesHealth = true };
+        _jobs = new JobPlan(_cluster, nodesMin: 4, nodesMax: 4) { JudgesHealth = true, KeepsShards = true };
     }
 
     private MetaState? State => _jobs.Controller?.Core!.Meta.State;
