@@ -37,6 +37,10 @@ internal static class ReshardExplanations
         + $"nodes, and shard {shard} has {Percent(share)} of the {what}. Splitting it into {pieces.Shares.Length} lets "
         + "the balancer spread it over more nodes.";
 
+    public static string ForBursts(ShardId shard, double nodeShare, ShardPieces pieces) =>
+        $"Shard {shard} has had a burst that needs {Percent(nodeShare)} of a node's CPU. Splitting it into "
+        + $"{pieces.Shares.Length} lets several nodes share the next one.";
+
     public static string ForFailure(ShardId shard, ShardPieces pieces) =>
         $"If the leader of shard {shard} failed, the node that takes over could run out of CPU. Splitting the shard "
         + $"into {pieces.Shares.Length} lets several nodes share that load.";

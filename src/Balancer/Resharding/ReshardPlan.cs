@@ -23,6 +23,7 @@ internal static class ReshardPlan
         var listed = new HashSet<ShardId>();
         var proposals = new List<ReshardProposal>();
         var all = limits.ForLoops().Concat(limits.ForSize()).Concat(new GrowthSplits(round, rules, needs).Find())
+            .Concat(new BurstSplits(round, rules, needs).Find())
             .Concat(merges.OfCold()).Concat(merges.OfSurplus().OrderBy(merge => merge.NeedsApproval)).Prepend(overload);
         foreach (var proposal in all)
         {

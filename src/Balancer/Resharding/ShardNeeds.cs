@@ -34,7 +34,7 @@ internal sealed class ShardNeeds
     /// <summary>The size from which a shard is worth spreading over these nodes.</summary>
     public double BytesMin { get; }
 
-    /// <summary>More shards than this need a reason of their own: an overload or the size limit.</summary>
+    /// <summary>More shards than this need a reason of their own: an overload, bursts or the size limit.</summary>
     public int Enough { get; }
 
     /// <summary>Whether most requests enter at one node. The leaders of all pieces would then gather there.</summary>
@@ -58,6 +58,10 @@ internal sealed class ShardNeeds
     public double TakeoverCores(int shard) => _state.Cpu.Costs.Of(shard, ReplicaRole.Leader) is > 0 and var leading
         ? ExpectedPeakCores(shard) * Math.Max(0, 1 - (_state.Cpu.Costs.Of(shard, ReplicaRole.Follower) / leading))
         : 0;
+
+    /// <summary>What the busiest step of the shard's history would need at today's cost of a request.</summary>
+    public double RecordedPeakCores(int shard) =>
+        (Shards[shard].Layout?.PeakOpsPerSecond ?? 0) * _state.Cpu.Costs.Of(shard, ReplicaRole.Leader);
 
     /// <summary>The highest load in the shard's history or in the upper range of its forecast.</summary>
     public double HighestCores(int shard)

@@ -16,7 +16,7 @@ internal sealed class SimulatedResharding
     private readonly BalancingPolicy _policy;
     private readonly SimulatedSlots[] _series;
     private readonly List<SimulatedShard> _shards;
-    private readonly double[] _peakOps;
+    private readonly List<double> _peakOps;
     private readonly double[] _recentOps;
     private double[] _ops;
     private Running? _running;
@@ -26,7 +26,7 @@ internal sealed class SimulatedResharding
     {
         (_design, _placement, _policy) = (design, placement, policy);
         _series = [.. design.Shards.Select((_, series) => SimulatedSlots.Draw(design, series))];
-        (_peakOps, _recentOps, _ops) = (new double[_series.Length], new double[_series.Length], []);
+        (_peakOps, _recentOps, _ops) = ([.. new double[_series.Length]], new double[_series.Length], []);
         _shards = [.. _series.Select((_, series) => Bootstrap(series, _series.Length))];
         if (design.InitialPlacement.Length > 0)
             StartWith(design.InitialPlacement);
@@ -37,16 +37,12 @@ internal sealed class SimulatedResharding
     {
         var fade = Math.Exp(-demand.Seconds / SlotMemorySeconds);
         for (var series = 0; series < _series.Length; series++)
-        {
-            _peakOps[series] = Math.Max(_peakOps[series], demand.OpsBefore[series]);
             _recentOps[series] = (fade * _recentOps[series]) + demand.OpsBefore[series];
-        }
         _ops = demand.Ops;
-        return demand with
-        {
-            Ops = [.. _shards.Select(shard => shard.Sum(demand.Ops))],
-            OpsBefore = [.. _shards.Select(shard => shard.Sum(demand.OpsBefore))],
-        };
+        double[] before = [.. _shards.Select(shard => shard.Sum(demand.OpsBefore))];
+        foreach (var (shard, ops) in before.Index())
+            _peakOps[shard] = Math.Max(_peakOps[shard], ops);
+        return demand with { Ops = [.. _shards.Select(shard => shard.Sum(demand.Ops))], OpsBefore = before };
     }
 
     public ImmutableArray<QuantileForecast>? Divide(ImmutableArray<QuantileForecast>? forecasts) =>
@@ -77,7 +73,7 @@ internal sealed class SimulatedResharding
                     SlotLoads = shard.SlotLoads(_recentOps),
                     AgeSeasons = (nowMs - shard.BornMs) / DayMs,
                     AgeSeconds = (nowMs - shard.BornMs) / 1000.0,
-                    PeakOpsPerSecond = shard.Sum(_peakOps),
+                    PeakOpsPerSecond = _peakOps[load.Id.Value - 1],
                 },
             };
         }),
@@ -121,11 +117,14 @@ internal sealed class SimulatedResharding
         var (parent, last) = (_shards[old[0]].Layout, _shards[old[^1]].Layout.LastSlot);
         int[] bounds = [parent.FirstSlot, .. running.Proposal.Cuts, last + 1];
         int[] nodes = [.. _placement.Replicas(old[0]).Select(replica => replica.Node.Value - 1)];
+        var recent = old.Sum(shard => _shards[shard].Sum(_recentOps));
         foreach (var (first, end) in bounds.Zip(bounds.Skip(1)))
         {
             var share = isSplit ? (double)(end - first) / parent.Slots : 0;
             var layout = parent with { FirstSlot = first, LastSlot = end - 1, BytesShare = share };
             Add(ShardOf(layout, nowMs), nodes, _placement.Leader(old[0]));
+            // As on real nodes, a new shard inherits its share of its parents' history.
+            _peakOps[^1] = recent > 0 ? old.Sum(shard => _peakOps[shard]) * _shards[^1].Sum(_recentOps) / recent : 0;
         }
         Array.ForEach(old, _placement.Retire);
         _done.Splits += isSplit ? 1 : 0;
@@ -166,6 +165,7 @@ internal sealed class SimulatedResharding
     private void Add(SimulatedShard shard, int[] nodes, int leader)
     {
         _shards.Add(shard);
+        _peakOps.Add(0);
         _placement.Add(shard.Traits(_design, _recentOps), nodes, leader);
     }
 

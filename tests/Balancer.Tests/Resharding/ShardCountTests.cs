@@ -120,6 +120,31 @@ public class ShardCountTests
             cluster.Decide().Reshards.Select(split => (split.Cause, split.Shards[0].Value, split.Cuts.Length)));
     }
 
+    [Theory]
+    [InlineData(12, 0.4, 1e8, 0)]
+    [InlineData(12, 0.55, 1e8, 2)]
+    [InlineData(12, 1.5, 1e8, 4)]
+    [InlineData(12, 1.5, 15e9, 0)]
+    [InlineData(3, 1.5, 1e8, 0)]
+    [InlineData(48, 1.5, 1e8, 0)]
+    public void A_shard_is_split_after_a_burst_if_that_is_cheaper_than_the_next_one(
+        int shards, double burstCores, double bytes, int pieces)
+    {
+        var cluster = Cluster(EvenBounds(shards), nodes: 3, cores: 0.3, shards * bytes);
+        cluster = cluster.ChangeShard(2, shard => shard with
+        {
+            Forecast = TestCluster.Ramp(0.3 / shards, 0.3 / shards),
+            Layout = shard.Layout! with
+            {
+                SlotLoads = [.. Enumerable.Repeat(1f, shard.Layout.Slots)],
+                PeakOpsPerSecond = shard.Demand.OpsPerSecond * burstCores / (0.3 / shards),
+            },
+        });
+        var splits = cluster.Decide().Reshards.Where(split => split.Explanation.Contains("burst")).ToList();
+        Assert.Equal(pieces, splits.Sum(split => split.Cuts.Length + 1));
+        Assert.All(splits, split => Assert.Equal(2, split.Shards[0].Value));
+    }
+
     [Fact]
     public void A_shard_that_is_slow_to_copy_is_split_while_the_cluster_has_few()
     {

@@ -11,8 +11,10 @@ namespace ShardStore.Node.Control.Balancing;
 /// they came from.</summary>
 public sealed class ShardLayouts(LoadKeeper loads)
 {
-    /// <summary>Only the busiest shards are candidates for a split by load.</summary>
-    private const int ShardsMeasured = 8;
+    /// <summary>Only the busiest shards, and those with the highest peaks, are candidates for a split by load.
+    /// </summary>
+    private const int BusyShardsMeasured = 8;
+    private const int PeaksMeasured = 4;
 
     /// <summary>A child with more of its parent's slots than this says nothing about how divisible the data is.
     /// </summary>
@@ -23,11 +25,21 @@ public sealed class ShardLayouts(LoadKeeper loads)
     /// <summary>Kept by slot and not by shard, so that children have their parent's figures at once.</summary>
     private readonly float[] _slotLoads = new float[ShardMap.SlotCount];
 
+    /// <summary>The history changes once in a step, and reading all of it in every round would be slow.</summary>
+    private readonly Dictionary<int, float> _peaks = [];
+    private long _peaksStep;
+
     /// <summary>The shards whose load per slot should be measured again.</summary>
-    public static IEnumerable<ShardRange> ToMeasure(ClusterSnapshot snapshot) => snapshot.Shards
-        .Where(shard => shard is { Layout: not null, Demand.OpsPerSecond: > 0 })
-        .OrderByDescending(shard => shard.Demand.OpsPerSecond).Take(ShardsMeasured)
-        .Select(shard => new ShardRange((int)shard.Id.Value, shard.Layout!.FirstSlot, shard.Layout.LastSlot));
+    public static IEnumerable<ShardRange> ToMeasure(ClusterSnapshot snapshot)
+    {
+        var busiest = snapshot.Shards.Where(shard => shard is { Layout: not null, Demand.OpsPerSecond: > 0 })
+            .OrderByDescending(shard => shard.Demand.OpsPerSecond).Take(BusyShardsMeasured);
+        var bursty = snapshot.Shards
+            .Where(shard => shard.Layout is { PeakOpsPerSecond: > 0 } layout && layout.LastSlot > layout.FirstSlot)
+            .OrderByDescending(shard => shard.Layout!.PeakOpsPerSecond).Take(PeaksMeasured);
+        return busiest.UnionBy(bursty, shard => shard.Id)
+            .Select(shard => new ShardRange((int)shard.Id.Value, shard.Layout!.FirstSlot, shard.Layout.LastSlot));
+    }
 
     /// <summary>Any thread.</summary>
     public void Note(ShardRange range, float[] slotLoads)
@@ -63,6 +75,7 @@ public sealed class ShardLayouts(LoadKeeper loads)
         {
             HasFailedToSplit = view.Reshards.HasFailedSince(shard.Id, cooledMs),
             SlotLoads = SlotLoadsOf(range),
+            PeakOpsPerSecond = PeakOf(shard.Id, unixMs),
             CrossedCuts = crossings.Bytes.IsEmpty ? []
                 : [.. Enumerable.Range(range.FirstSlot, SlotsOf(range)).Select(at => crossings.WasCrossed(at, unixMs))],
             Root = root == BootstrapShardOf(range.LastSlot, view.FoundingShards) ? root : 0,
@@ -70,15 +83,30 @@ public sealed class ShardLayouts(LoadKeeper loads)
         };
         if (!view.Reshards.Origins.TryGetValue(shard.Id, out var origin))
             return layout;
-        var history = loads.Series(new MeasureKey(SeriesKind.Shard, shard.Id, LoadMeasure.Ops), loads.StepSeconds);
         var isCut = SlotsOf(range) <= CutShareMax * SlotsOf(view.Reshards.Retired[origin.Parents[0]]);
         return layout with
         {
             AgeSeasons = (double)(unixMs - origin.CreatedMs) / loads.SeasonMs,
             AgeSeconds = (unixMs - origin.CreatedMs) / 1000.0,
-            PeakOpsPerSecond = history.Values.Where(float.IsFinite).DefaultIfEmpty().Max(),
             BytesShare = isCut ? origin.BytesShare : 0,
         };
+    }
+
+    private float PeakOf(int shard, long unixMs)
+    {
+        lock (_gate)
+        {
+            var step = unixMs / (1000L * loads.StepSeconds);
+            if (step != _peaksStep)
+                _peaks.Clear();
+            _peaksStep = step;
+            if (_peaks.TryGetValue(shard, out var known))
+                return known;
+        }
+        var history = loads.Series(new MeasureKey(SeriesKind.Shard, shard, LoadMeasure.Ops), loads.StepSeconds);
+        var peak = history.Values.Where(float.IsFinite).DefaultIfEmpty().Max();
+        lock (_gate)
+            return _peaks[shard] = peak;
     }
 
     private ImmutableArray<float> SlotLoadsOf(ShardRange range)
