@@ -71,7 +71,7 @@ internal sealed class OrderedMachine : IGroupMachine
         Replaced?.Invoke();
     }
 
-    private static ulong ReadPosition(IKeyValueStore store)
+    public static ulong ReadPosition(IKeyValueStore store)
     {
         var record = new RecordBuffer();
         return store.TryRead(KeySpace.User, Key, record)

@@ -52,16 +52,33 @@ internal sealed class StateReplacement(ReplicaHost host, ReplicaGroup group, Dec
             return;
         try
         {
-            if (!_isWriting)
+            // The source may be behind the node that this one has listened to before. Commands that were already taken
+            // do not come again, so an older state would miss them for good.
+            if (!_isWriting && OrderedMachine.ReadPosition(_copy) < commands.NewestLogged)
+                Reject(new IOException("the copy of the cluster metadata is older than this node's own"));
+            else if (!_isWriting)
                 _isWriting = _copy.TryBeginCheckpoint(Here());
             else if (_copy.PollCheckpoint() is { } written)
                 Finish(new LogIndex(written.AppliedIndex));
         }
         catch (StorageCorruptException damage)
         {
-            host.Discard(group, _copy, Next.Directory);
-            End(damage);
+            Reject(damage);
         }
+    }
+
+    /// <summary>Ends only when the copy is gone, because the next one is received into the same directory.</summary>
+    private void Reject(Exception failure)
+    {
+        var (copy, directory) = (_copy!, Next.Directory);
+        _copy = null;
+        host.Background.Run(
+            () =>
+            {
+                copy.Dispose();
+                host.Stores.Delete(directory);
+            },
+            _ => End(failure));
     }
 
     private CheckpointState Here()
