@@ -134,7 +134,7 @@ public sealed class FairSchedulerTests
         _cluster.Run(1);
         Assert.InRange(PartOf(others), 0.95, 1.02);
         Assert.Equal(held, stuck.Sum(client => client.InFlight));
-        Assert.InRange(held, 1, stuck.Sum(client => client.Depth * client.Units) * 2 / 3);
+        Assert.InRange(stuck.Average(client => client.InFlight), 1, 2 * FairScheduler.TurnUnits);
     }
 
     [Fact]

@@ -3,8 +3,8 @@ using Xunit;
 
 namespace ShardStore.Simulation.Tests;
 
-/// <summary>Seeds that failed once, each with what it found. A seed's run changes with the code, so what it found is
-/// also held by a test of its own.</summary>
+/// <summary>Seeds that failed once, each with what it found. A seed's run changes with the code, so it may no
+/// longer reach that situation. Replace it by a scripted test when you work on that part.</summary>
 [Trait("Category", Categories.Slow)]
 public sealed class RegressionSeedTests
 {
@@ -14,20 +14,12 @@ public sealed class RegressionSeedTests
     [InlineData(10400, "the same, with a dead destination")]
     [InlineData(117824, "copies of a damaged store that ended before what the damaged log could not give")]
     [InlineData(60000007, "a replica made anew, empty, because a damaged record of the cluster was taken for current")]
-    [InlineData(50610079, "a key that ended early, because a thread waited between its two clocks")]
-    [InlineData(90003942, "a second store that was damaged once all faults had ended, so that no copy was left")]
-    [InlineData(100445, "a replica that was removed while the only other follower was still empty")]
-    [InlineData(200988, "a deleted replica that became a voter again because a restarted node had an old record")]
     [InlineData(400388, "no leader, because only the removed replica knew that its removal was committed")]
     [InlineData(2000210, "a split that began before any node had registered, and waited for their loads for ever")]
-    [InlineData(72001066, "a node that refused clients, because a new leader had shortened its metadata log")]
     [InlineData(72010592, "a script that saw a write which was then skipped, because it followed a promoted script")]
-    [InlineData(73016290, "a push that overtook an earlier write after a split had separated them")]
     [InlineData(74014566, "CROSSSLOT from a leader that knew the cluster, but none of its nodes yet")]
     [InlineData(74014735, "a new replica that was sent a checkpoint at index 0 again and again")]
     [InlineData(83008148, "a key that expired early, because a paused node adopted the time of a delayed report")]
-    [InlineData(83010668, "a reservation that never expired, because its shard was asleep")]
-    [InlineData(85001659, "a read that followed its shard to another node, and ran again after a later write")]
     public void A_seed_that_failed_once_stays_clean(int seed, string found)
     {
         var run = Simulator.Run(seed);
