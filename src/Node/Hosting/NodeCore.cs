@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Archive;
-using ShardStore.Node.Control.Consensus;
 using ShardStore.Node.Control.Migration;
 using ShardStore.Node.Control.Recovery;
 using ShardStore.Node.Control.Scaling;
@@ -47,9 +46,8 @@ public sealed class NodeCore
         var first = Hosts.First;
         Questions = new QuestionExchange(
             options.Node, first.Clock, first.Transport, first.Background, first.NextSeed());
-        Meta = founding.Order is { } order
-            ? DotNextConsensus.Open(first, order, Questions)
-            : BuiltinConsensus.Open(first, founding.NodeCount, Questions);
+        Meta = founding.OpenOrdered?.Invoke(first, Questions)
+            ?? BuiltinConsensus.Open(first, founding.NodeCount, Questions);
         SlotHistory = new SlotHistory(founding.SeasonMs);
         _levels = new LevelKeeper(first, Meta, Questions, founding.Self, founding.Directory);
         Routing = new RoutingPublisher(Hosts, Meta, founding.Peers);
@@ -226,8 +224,8 @@ public sealed record NodeFounding
     public PeerObservations Peers { get; init; } = new();
     public ClientLoad Clients { get; init; } = new();
 
-    /// <summary>Null: the cluster's own state is ordered by the core that shards have, too.</summary>
-    public OrderSettings? Order { get; init; }
+    /// <summary>Opens metadata whose order is decided elsewhere. If null, it is a Raft group like a shard.</summary>
+    internal Func<ReplicaHost, QuestionExchange, MetaGroup>? OpenOrdered { get; init; }
 
     /// <summary>Null in a simulation that plans its own moves.</summary>
     internal ControllerSeams? Controller { get; init; }

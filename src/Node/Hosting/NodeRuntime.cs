@@ -225,7 +225,8 @@ public sealed class NodeRuntime : IAsyncDisposable
 
     private NodeFounding Founding(PeerStreams? streams) => _parts.Founding with
     {
-        Order = OrderBy(streams),
+        OpenOrdered = streams is null ? null
+            : (first, questions) => DotNextConsensus.Open(first, OrderBy(streams), questions),
         Controller = new ControllerSeams(Balancer, Loads, Clock, Logger)
         {
             Decider = new ScaleDecider(Telemetry, ScaleProviders.Of(Options.Scaling), new ScaleTiming()),
@@ -253,7 +254,7 @@ public sealed class NodeRuntime : IAsyncDisposable
         },
     };
 
-    private OrderSettings? OrderBy(PeerStreams? streams) => streams is null ? null : _parts.Order with
+    private OrderSettings OrderBy(PeerStreams streams) => _parts.Order with
     {
         Streams = streams,
         Others = () => [.. Peers.Select(peer => peer.Node)],

@@ -75,13 +75,12 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
         {
             Loops = node.Options.Loops,
         };
-        var parts = new ControllerParts(node.Core, node.Loops, node.Feed, node.Telemetry, node.Stalls.Watch)
-        {
-            Quota = new ContainerWatch(
-                node.Options, static () => CgroupLimits.Read(), SetCores,
-                () => sampler.SetMemory(NodeCapacity.OfThisProcess(capacity.Node).MemoryBytes), node.Logger),
-        };
-        return new ControllerLoop(parts, sampler, node.Resp.State.KeyTraffic, node.Clock, node.Logger).RunAsync(stop);
+        var quota = new ContainerWatch(
+            node.Options, static () => CgroupLimits.Read(), SetCores,
+            () => sampler.SetMemory(NodeCapacity.OfThisProcess(capacity.Node).MemoryBytes), node.Logger);
+        var parts = new ControllerParts(node.Core, node.Loops, node.Stalls.Watch, quota);
+        var sampling = new LoadSampling(node.Core, sampler, node.Telemetry, node.Feed);
+        return new ControllerLoop(parts, sampling, node.Resp.State.KeyTraffic, node.Clock, node.Logger).RunAsync(stop);
 
         void SetCores(double cores)
         {

@@ -1,7 +1,5 @@
 using Microsoft.Extensions.Logging;
-using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Balancing;
-using ShardStore.Node.Shards.Replication;
 using ShardStore.Raft;
 
 namespace ShardStore.Node.Hosting;
@@ -18,7 +16,7 @@ internal sealed class NodeWiring(NodeRuntime node, ILogger logger, Func<bool> is
 
     public void Connect()
     {
-        ConnectHistory(Core.Hosts.First);
+        new HistoryLoader(Core.Meta.Machine, node.Loads, node.Clock).RunOn(Core.Hosts.First);
         ConnectGuard(node.Guard);
         node.Loops.SlowTurn += (watch, cost) => ControllerLog.TurnSlow(
             logger, isWarm() ? LogLevel.Warning : LogLevel.Debug, watch.LastMicros / 1000, cost.CpuMicros / 1000,
@@ -52,18 +50,5 @@ internal sealed class NodeWiring(NodeRuntime node, ILogger logger, Func<bool> is
             node.Resp.State.SetSuspended(guard.Conflict is { IsSuspended: true });
         if (guard.Conflict is { } conflict)
             ControllerLog.ClusterConflict(logger, conflict.Text);
-    }
-
-    private void ConnectHistory(ReplicaHost first)
-    {
-        var intake = new HistoryLoader(Core.Meta.Machine, node.Loads, node.Clock);
-        Core.Meta.Machine.Changed += intake.OnChanged;
-        intake.MetDamage += damage => first.Damage.Report(first.Group(BootstrapLayout.MetaGroup)!, damage);
-        first.Ticked += _ =>
-        {
-            // A work item makes the loop tick at its full rate. An idle one would need minutes for a long history.
-            if (node.Loads.IsCatchingUp)
-                first.Mailbox.Post(intake.Tick);
-        };
     }
 }

@@ -16,6 +16,9 @@ public sealed class PeerInbox(IReadOnlyList<Mailbox> mailboxes, ClusterTelemetry
     /// <summary>Receives what other nodes publish; null in a node without clients.</summary>
     public PublishRelay? Relay { get; set; }
 
+    /// <inheritdoc cref="UtilizationFeed.SampleClock"/>
+    public IClock SampleClock { get; init; } = clock;
+
     /// <summary>Null: this node's cluster needs none.</summary>
     public PeerStreams? Streams { get; init; }
 
@@ -30,7 +33,7 @@ public sealed class PeerInbox(IReadOnlyList<Mailbox> mailboxes, ClusterTelemetry
 
     public void OnUtilization(int fromNode, ReadOnlySpan<byte> block)
     {
-        var nowMs = clock.MonotonicMicros / 1000;
+        var nowMs = SampleClock.MonotonicMicros / 1000;
         while (UtilizationBlock.TryDecode(block, out var decoded, out var consumed, out _))
         {
             telemetry.Accept(decoded!, direct: decoded!.Node.Node == fromNode, nowMs);

@@ -16,6 +16,9 @@ public sealed class UtilizationFeed(ClusterTelemetry telemetry, ClusterClock clo
     private UtilizationBlock? _own;
     private long _sampledMs;
 
+    /// <summary>The clock by which samples age. The simulator's runs fast.</summary>
+    public IClock SampleClock { get; init; } = clock;
+
     /// <summary>True while this node leads the meta group.</summary>
     public bool Relays { get; set; }
 
@@ -34,7 +37,7 @@ public sealed class UtilizationFeed(ClusterTelemetry telemetry, ClusterClock clo
         if (_sent.TryGetValue(toNode, out var last) && last == own.Node.Sequence)
             return false;
         _sent[toNode] = own.Node.Sequence;
-        var nowMs = clock.MonotonicMicros / 1000;
+        var nowMs = SampleClock.MonotonicMicros / 1000;
         Write(own with { AgeMs = (uint)Math.Max(0, nowMs - Volatile.Read(ref _sampledMs)) }, into);
         if (Relays)
             Relay(own.Node.Node, toNode, nowMs, into);

@@ -1,13 +1,16 @@
 using Microsoft.Extensions.Logging;
 using ShardStore.Balancer;
+using ShardStore.Balancer.Forecasting;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Events;
 using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Control.Scaling;
 using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Shards.Routing;
+using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Simulation.Nodes;
 using ShardStore.Simulation.World;
 
@@ -20,6 +23,8 @@ internal sealed class JobPlan
     /// <summary>A node that joins gets a new number, so a run needs more numbers than machines.</summary>
     private const int NodeNumbers = 12;
     private const long QuietMicros = 1_500_000;
+    private const int StepSeconds = 2;
+    private const int SeasonSteps = 1_000;
 
     private static readonly ScaleTiming s_timing =
         new() { PauseMs = 100, BackoffMsMin = 200, BackoffMsMax = 1_000, KeepMs = 1_500, JoinWaitMs = 1_000 };
@@ -31,7 +36,7 @@ internal sealed class JobPlan
     private readonly SimulatedWorld _world;
     private readonly BalancingPolicy _policy;
     private readonly ControllerPlay _play;
-    private readonly Dictionary<int, SimulatedSampler> _samplers = [];
+    private readonly Dictionary<int, ControllerSeams> _controllers = [];
     private readonly HashSet<int> _released = [];
     private int _busySlot;
     private long _changedMicros;
@@ -87,7 +92,7 @@ internal sealed class JobPlan
             if (_hasEnded)
                 return null;
             if (Controller is not { Core: { } core } node
-                || _samplers[node.Number].Balancer.Latest?.Scaling is not { IsCalibrated: true } plan)
+                || _controllers[node.Number].Balancer.Latest?.Scaling is not { IsCalibrated: true } plan)
                 return "no controller knows the load";
             var (state, waitsBecause) = (core.Meta.State, core.Scaling!.WaitsBecause);
             if (state.Cluster!.Scaling is ({ Operation: not null } or { Problem: not null }) and var record)
@@ -142,7 +147,7 @@ internal sealed class JobPlan
             CooldownSeconds = 1,
             LeaderCooldownSeconds = 0.5,
             SettleSeconds = 0.3,
-            RepairAfterSeconds = 3 * SimulatedSampler.Speed,
+            RepairAfterSeconds = 3 * SampleClock.Speed,
         },
         Scaling = new()
         {
@@ -156,25 +161,35 @@ internal sealed class JobPlan
         },
     };
 
+    /// <summary>Only the baselines forecast.</summary>
     private NodeFounding Equip(SimulatedNode node, NodeFounding founding)
     {
-        var sampler = _samplers[node.Number] = new SimulatedSampler(node, _policy);
-        return (JudgesHealth ? WithHealth(node, sampler, founding) : founding) with
+        var (telemetry, clock) = (node.Peers!.Telemetry, new SampleClock(node));
+        var loads = new LoadKeeper(StepSeconds) { SeasonMs = 1000L * StepSeconds * SeasonSteps };
+        var models = new ModelsInForce(
+            new LoadedForecaster(new DemandForecaster([]), Model: null), (_, _) => throw new NotSupportedException());
+        var balancer = new BalancerService(
+            loads, new DemandSeries(loads, SeasonSteps), models, new SnapshotBuilder(telemetry, loads), telemetry)
+        {
+            DefaultPolicy = _policy,
+        };
+        _controllers[node.Number] = new ControllerSeams(balancer, loads, clock, new FailingLogger())
+        {
+            Decider = new ScaleDecider(telemetry, Provider, s_timing),
+        };
+        return (JudgesHealth ? WithHealth(node, clock, founding) : founding) with
         {
             SplitsByDefault = !KeepsShards,
-            Controller = new ControllerSeams(sampler.Balancer, sampler.Loads, sampler, new FailingLogger())
-            {
-                Decider = new ScaleDecider(sampler.Telemetry, Provider, s_timing),
-            },
+            Controller = _controllers[node.Number],
         };
     }
 
-    private NodeFounding WithHealth(SimulatedNode node, SimulatedSampler sampler, NodeFounding founding)
+    private NodeFounding WithHealth(SimulatedNode node, SampleClock clock, NodeFounding founding)
     {
-        var (health, startedMs) = (sampler.Telemetry.Health, NowMs());
+        var (health, startedMs) = (node.Peers!.Telemetry.Health, NowMs());
         return founding with
         {
-            Health = new HealthSeams(sampler.Telemetry, sampler, () => node.SyncingSinceMicros),
+            Health = new HealthSeams(node.Peers.Telemetry, clock, () => node.SyncingSinceMicros),
             Peers = founding.Peers with
             {
                 IsDown = other => !_hasEnded && health.IsDown(other, NowMs(), startedMs),
@@ -182,13 +197,15 @@ internal sealed class JobPlan
             },
         };
 
-        long NowMs() => sampler.MonotonicMicros / 1000;
+        long NowMs() => clock.MonotonicMicros / 1000;
     }
 
     private void OnStarted(SimulatedNode node)
     {
         var (core, askedMicros) = (node.Core!, (long?)null);
-        core.Meta.Machine.Changed += _samplers[node.Number].OnChanged;
+        var history = new HistoryLoader(core.Meta.Machine, _controllers[node.Number].Loads, new SampleClock(node));
+        history.RunOn(core.Hosts.First);
+        history.OnChanged(command: null);
         core.Meta.Machine.Changed += command => OnChanged(core.Meta.State, command);
         core.Meta.Machine.JoinDeferred += () => _world.Counters.Count("joins deferred");
         core.Questions.Serve(NodeQuestions.ReleaseClients, _ =>
@@ -197,23 +214,29 @@ internal sealed class JobPlan
                 _released.Add(node.Number);
             return !_released.Contains(node.Number);
         });
-        Sample(node);
+        var load = new SimulatedLoad(new SampleClock(node));
+        var sampler = new NodeSampler(
+            load, new NodeCounters(), new NodeCapacity(node.Number, Cores: 1, MemoryBytes: 1L << 30),
+            firstSequence: (uint)(_world.NowMicros / 1000));
+        node.Peers!.Transport.Samples = node.Peers.Feed;
+        Sample(node, load, new LoadSampling(core, sampler, node.Peers.Telemetry, node.Peers.Feed));
     }
 
-    private void Sample(SimulatedNode node) => node.Later(1_000_000 / SimulatedSampler.Speed, () =>
-    {
-        if (_hasEnded)
-            return;
-        var block = _samplers[node.Number].Sample(CoresOf);
-        foreach (var other in _cluster.Alive)
+    /// <summary>As in a real process, a loop that stands still delays the sample.</summary>
+    private void Sample(SimulatedNode node, SimulatedLoad load, LoadSampling sampling) =>
+        node.Later(1_000_000 / SampleClock.Speed, () =>
         {
-            var lastHop = node.Routes!.TunnelTo(other.Number)?.Via ?? node.Number;
-            _cluster.Network.Send(
-                lastHop, other.Number, mayGetLost: true, lateMicros: 0, () => _samplers[other.Number].Hear(block));
-        }
-        node.OnLoop(core => core.Balancing!.NoteSecond());
-        Sample(node);
-    });
+            var looks = new LoopLook[node.Core!.Loops.Length];
+            node.OnEachLoop(loop =>
+            {
+                load.Serve(loop, node.Core.Routing.Map, CoresOf);
+                looks[loop.Host.Options.Loop] = sampling.Look(loop);
+                if (_hasEnded || Array.Exists(looks, look => look is null))
+                    return;
+                sampling.Publish(looks);
+                Sample(node, load, sampling);
+            });
+        });
 
     /// <summary>A tenth of the load goes to one slot.</summary>
     private double CoresOf(ShardEntry shard) => Cores

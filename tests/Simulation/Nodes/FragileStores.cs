@@ -1,4 +1,5 @@
 using System.Text;
+using ShardStore.MemoryStore;
 using ShardStore.Storage;
 
 namespace ShardStore.Simulation.Nodes;
@@ -44,6 +45,19 @@ public sealed class FragileStores(IStoreEngine stores) : IStoreEngine
 
     /// <summary>Supplies the scrub for a store, or null to use the store's own.</summary>
     public Func<IKeyValueStore, IScrub?> ScrubOf { get; set; } = _ => null;
+
+    /// <summary>The stores of a process, with the chances of a run.</summary>
+    public static FragileStores Of(SimulatedNode node) => new(new MemoryStoreEngine(node.Disk))
+    {
+        OnContent = node.OnContent,
+        OnMet = () => node.World.Counters.Count("damage: met by a write"),
+        IsOnDisk = () => node.World.Chance(0.1),
+        IsPartlyOnDisk = () => node.World.Chance(0.3),
+        OnPrefetched = () => node.World.Counters.Count("keys prefetched"),
+        OnLargeValue = () => node.World.Counters.Count("large values read"),
+        NeedsMaintenance = () => node.World.Chance(0.002),
+        OnMaintained = () => node.World.Counters.Count("stores compacted"),
+    };
 
     public IKeyValueStore Create(string directory) => new Store(this, directory, stores.Create(directory));
 

@@ -11,7 +11,6 @@ using ShardStore.Node.Network.Transport;
 using ShardStore.Node.Shards.Channels;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Node.Shards.Requests;
-using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Resp;
 using ShardStore.Simulation.World;
 using ShardStore.Storage;
@@ -75,9 +74,11 @@ public sealed class SimulatedNode
 
     public FragileStores? Stores { get; private set; }
 
-    public IPeerReceiver? Inbox { get; private set; }
+    public IPeerReceiver? Inbox => Server is null ? null : Routes;
 
-    public IPeerTransport? Transport { get; private set; }
+    public IPeerTransport? Transport => Peers?.Transport;
+
+    internal SimulatedPeers? Peers { get; private set; }
 
     /// <summary>Each of them adds the seams of a job to a process that starts.</summary>
     public List<Func<NodeFounding, NodeFounding>> Equipment { get; } = [];
@@ -104,7 +105,7 @@ public sealed class SimulatedNode
 
     public long SyncingSinceMicros => _committer?.SinceMicros ?? 0;
 
-    internal PeerRouter? Routes { get; private set; }
+    internal PeerRouter? Routes => Peers?.Routes;
 
     /// <summary>The inbox of another node, if its process runs.</summary>
     public Func<int, IPeerReceiver?> InboxOf { get; set; } = _ => null;
@@ -117,7 +118,6 @@ public sealed class SimulatedNode
     /// <summary>Its replica of a group, if its process runs and has one.</summary>
     public ReplicaGroup? Group(ulong id) => Core?.Hosts.Of(id).Group(id);
 
-    /// <summary>The same of a shard, as clients see it.</summary>
     /// <summary>Its replica of the shard that has a key according to its own map.</summary>
     public ReplicaGroup? GroupOf(string key) => ShardOf(key) is { } shard ? Group((ulong)shard) : null;
 
@@ -190,7 +190,6 @@ public sealed class SimulatedNode
             Disk.LosePower();
         Disk.Mend();
         (Core, Server) = (null, null);
-        Inbox = null;
         Array.ForEach(_loops, loop => loop.Host = null);
         Clock.Forget();
         _life++;
@@ -303,29 +302,14 @@ public sealed class SimulatedNode
         _committer.Durable.Note(log);
         _loops = [.. Enumerable.Range(0, loops).Select(loop => new SimulatedLoop(_world, this, committer, loop))];
         var time = Time = new ClusterClock(Clock);
-        var inbox = new PeerInbox([.. _loops.Select(loop => loop.Mailbox)], new ClusterTelemetry(), time);
-        var transport = Transport = new SimulatedTransport(_world, _network, this, _shape.Nodes) { Inbox = InboxOf };
-        var routes = Routes = new PeerRouter(
-            new RouterOptions(Number, DiskId: "", ClusterShape.ElectionMs, Seed: (int)salt), inbox,
-            new UtilizationFeed(new ClusterTelemetry(), time));
-        routes.Attach(transport);
-        Stores = new FragileStores(new MemoryStoreEngine(Disk))
-        {
-            OnContent = OnContent,
-            OnMet = () => _world.Counters.Count("damage: met by a write"),
-            IsOnDisk = () => _world.Chance(0.1),
-            IsPartlyOnDisk = () => _world.Chance(0.3),
-            OnPrefetched = () => _world.Counters.Count("keys prefetched"),
-            OnLargeValue = () => _world.Counters.Count("large values read"),
-            NeedsMaintenance = () => _world.Chance(0.002),
-            OnMaintained = () => _world.Counters.Count("stores compacted"),
-        };
+        Peers = new SimulatedPeers(this, _network, _shape.Nodes, (int)salt);
+        Stores = FragileStores.Of(this);
         var live = new LiveSettings(new KeyEvents(), new MemoryLimit());
         // Some processes can afford only four readers.
         var heapBytes = _world.Seed % 7 == 0 && Number % 2 == 0 ? 1 << 20 : 1 << 30;
         var reads = new ReadBoard(loops, time) { Budget = new ReaderBudget(heapBytes) };
         var seams = _loops.Select(loop => new HostSeams(
-            loop.Mailbox, time, new RoutedTransport(routes, transport), log, loop, Stores,
+            loop.Mailbox, time, new RoutedTransport(Peers.Routes, Peers.Transport), log, loop, Stores,
             new SimulatedBackground(_world, this, loop))
         {
             Post = loop.Tell,
@@ -340,9 +324,7 @@ public sealed class SimulatedNode
         foreach (var host in Core.Hosts.All)
             _loops[host.Options.Loop].Host = host;
         Server = new ClientFront(Core, NullLogger.Instance).Create(ServerOptions(live), new AccessOptions());
-        inbox.Relay = Server.Options.Relay;
-        inbox.Attach(Core);
-        Inbox = routes;
+        Peers.Attach(Core, Server);
         OpenShards(Core.Opener);
     }
 

@@ -14,16 +14,23 @@ public sealed class SimulatedTransport(SimulatedWorld world, SimulatedNetwork ne
     // Who has been told the time, and when it is due again: first on a connection, then twice a second.
     private readonly (IPeerReceiver? Told, long DueMicros)[] _clocks = new (IPeerReceiver?, long)[nodes + 1];
     private readonly FrameBuffer[] _frames = [.. Enumerable.Range(0, nodes + 1).Select(_ => new FrameBuffer())];
+    private readonly ArrayBufferWriter<byte> _block = new();
 
     /// <summary>Where a node's inbox is, if its process runs.</summary>
     public required Func<int, IPeerReceiver?> Inbox { get; init; }
 
+    /// <summary>If null, the process takes no samples, and its frames carry only its time.</summary>
+    public IUtilizationSource? Samples { get; set; }
+
     public void Send(int toNode, ulong group, in Message message)
     {
         network.OnMessage?.Invoke(self.Number, toNode, group);
-        if (toNode <= nodes && network.IsConnected(self.Number, toNode) && !network.Mute.Contains((self.Number, group))
-            && !network.Deaf.Contains((toNode, group)))
+        if (toNode > nodes || !network.IsConnected(self.Number, toNode) || network.Mute.Contains((self.Number, group)))
+            return;
+        if (!network.Deaf.Contains((toNode, group)))
             RaftMessageCodec.Write(_frames[toNode], group, message);
+        else if (Samples is not null)
+            SendFrame(toNode);
     }
 
     public bool SendBulk(int toNode, ulong channel, ReadOnlyMemory<byte> bytes)
@@ -65,27 +72,34 @@ public sealed class SimulatedTransport(SimulatedWorld world, SimulatedNetwork ne
 
     private void SendFrame(int to)
     {
-        var (frame, clock) = (_frames[to].Memory.ToArray(), TakeClock(to));
+        var (frame, block) = (_frames[to].Memory.ToArray(), TakeUtilization(to));
         _frames[to].Reset();
         network.Send(self.Number, to, mayGetLost: true, self.Clock.StallMicros, () =>
         {
-            if (clock.Length > 0 && Inbox(to) is { } inbox)
+            if (block.Length > 0 && Inbox(to) is { } inbox)
             {
                 _clocks[to] = (inbox, world.NowMicros + ClockMicros);
-                inbox.OnUtilization(self.Number, clock);
+                inbox.OnUtilization(self.Number, block);
             }
             Deliver(self.Number, to, frame);
         });
     }
 
-    private byte[] TakeClock(int to)
+    private byte[] TakeUtilization(int to)
     {
         var (told, dueMicros) = _clocks[to];
-        if ((world.NowMicros < dueMicros && told == Inbox(to)) || self.Time is not { } time)
-            return [];
-        var block = new ArrayBufferWriter<byte>();
-        ClockBlock.Write(time.Reading, block);
-        return block.WrittenSpan.ToArray();
+        _block.ResetWrittenCount();
+        if (Samples is not null)
+        {
+            if (told != Inbox(to))
+                Samples.OnConnected(to);
+            Samples.TryTake(to, _block);
+        }
+        else if ((world.NowMicros >= dueMicros || told != Inbox(to)) && self.Time is { } time)
+        {
+            ClockBlock.Write(time.Reading, _block);
+        }
+        return _block.WrittenSpan.ToArray();
     }
 
     private void Deliver(int from, int to, byte[] frame)

@@ -13,7 +13,7 @@ namespace ShardStore.Simulation.Tests;
 public sealed class NodeHealthTests
 {
     /// <summary>A second on the clock by which health is judged.</summary>
-    private const long Second = 1_000_000 / SimulatedSampler.Speed;
+    private const long Second = 1_000_000 / SampleClock.Speed;
 
     private readonly SimulatedWorld _world = new(5);
     private readonly SimulatedCluster _cluster;

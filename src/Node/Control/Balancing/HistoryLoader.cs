@@ -1,5 +1,6 @@
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Network.Clocks;
+using ShardStore.Node.Shards.Replication;
 using ShardStore.Storage;
 
 namespace ShardStore.Node.Control.Balancing;
@@ -15,6 +16,19 @@ internal sealed class HistoryLoader(MetaStateMachine machine, LoadKeeper loads, 
 
     /// <summary>The rest of the history comes with the copy that replaces the store.</summary>
     public event Action<StorageCorruptException>? MetDamage;
+
+    /// <summary>Follows the metadata from now on.</summary>
+    public void RunOn(ReplicaHost first)
+    {
+        machine.Changed += OnChanged;
+        MetDamage += damage => first.Damage.Report(first.Group(BootstrapLayout.MetaGroup)!, damage);
+        first.Ticked += _ =>
+        {
+            // A work item makes the loop tick at its full rate. An idle one would need minutes for a long history.
+            if (loads.IsCatchingUp)
+                first.Mailbox.Post(Tick);
+        };
+    }
 
     /// <param name="command">Null: a snapshot replaced the state.</param>
     public void OnChanged(MetaCommand? command)

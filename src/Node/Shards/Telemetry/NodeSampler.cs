@@ -62,7 +62,7 @@ public sealed class NodeSampler
     public void AddMeter(ShardMeter meter)
     {
         lock (_metersLock)
-            _shards[meter.ShardId] = new ShardSampler(meter);
+            _shards[meter.ShardId] = new ShardSampler(meter, _readings);
     }
 
     public void RemoveMeter(int shardId)

@@ -62,4 +62,8 @@ public readonly record struct NodeReading(long MonotonicMicros, long CpuMicros, 
 public interface INodeReadings
 {
     NodeReading Read();
+
+    /// <summary>The time that threads have worked for a shard. Its meter uses the real clock, which the simulator must
+    /// not depend on.</summary>
+    long CpuMicrosOf(in ShardTotals shard) => shard.CpuMicros;
 }

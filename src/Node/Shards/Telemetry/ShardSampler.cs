@@ -1,7 +1,7 @@
 namespace ShardStore.Node.Shards.Telemetry;
 
 /// <summary>Turns one shard's growing sums into rates. One thread, that of the node's sampler.</summary>
-internal sealed class ShardSampler(ShardMeter meter)
+internal sealed class ShardSampler(ShardMeter meter, INodeReadings readings)
 {
     private LatencyCounts? _seen;
     private ShardTotals _last = meter.Totals();
@@ -27,7 +27,8 @@ internal sealed class ShardSampler(ShardMeter meter)
         {
             BytesInPerSecond = Rate(totals.BytesIn, _last.BytesIn, seconds),
             BytesOutPerSecond = Rate(totals.BytesOut, _last.BytesOut, seconds),
-            CpuMicrosPerSecond = (float)ranShare * Rate(totals.CpuMicros, _last.CpuMicros, seconds),
+            CpuMicrosPerSecond =
+                (float)ranShare * Rate(readings.CpuMicrosOf(totals), readings.CpuMicrosOf(_last), seconds),
             FollowerReadShare =
                 (float)(totals.ReadsElsewhere - _last.ReadsElsewhere) / Math.Max(1, totals.Reads - _last.Reads),
             DiskReadsPerSecond = Rate(totals.DiskReads, _last.DiskReads, seconds),
