@@ -29,7 +29,8 @@ public sealed class HistoryTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    /// <summary>A digit is a write at that time, a dash an entry without effect, and a dot a truncated one.</summary>
+    /// <summary>A digit is a write at that time, a dash an entry without effect, and a dot a truncated one. A letter
+    /// is the first part of a large write, and a plus sign a later part.</summary>
     [Theory]
     [InlineData("12--", "12--", false)]
     [InlineData("12--", "12--34", false)]
@@ -41,6 +42,11 @@ public sealed class HistoryTests : IDisposable
     [InlineData("12--", ".---", true)]
     [InlineData("..--", "1--3", true)]
     [InlineData("..--", "12--", false)]
+    [InlineData("1a++", "1a+++", false)]
+    [InlineData("1a++", "..++", false)]
+    [InlineData("1a++", "1b++", true)]
+    [InlineData("1a++-", "1b++-", true)]
+    [InlineData("a2++", "a3++", true)]
     public void Logs_with_equal_terms_and_indexes_are_told_apart(string archived, string live, bool differ)
     {
         using var log = AppendLog.Open(DiskFileSystem.Instance, _folder, new() { SegmentBytes = 64 << 10 });
@@ -54,7 +60,9 @@ public sealed class HistoryTests : IDisposable
             var batch = new LogBatch();
             foreach (var (at, entry) in entries.Index())
             {
-                byte[] write = [1, (byte)ShardEntryKind.Commands, (byte)entry, .. new byte[8]];
+                byte[] write = char.IsLetter(entry) || entry == '+'
+                    ? EntryParts.Split([(byte)entry, 0], partBytes: 1)[entry == '+' ? 1 : 0].ToArray()
+                    : [1, (byte)ShardEntryKind.Commands, (byte)entry, .. new byte[8]];
                 batch.Append((ulong)shard, (ulong)at + 1, 1, (byte)EntryKind.Command,
                     entry == '-' ? EntryCodec.Marker : write);
             }

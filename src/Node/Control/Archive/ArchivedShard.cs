@@ -13,7 +13,8 @@ internal sealed record ArchivedShard(int Timeline, ShardRange Range, ShardBase[]
 
     /// <summary>The nodes keep the later entries, in order to compare the anchor and to upload them.</summary>
     public ulong ReleasedIndex =>
-        Anchor is { Checksum: not null } anchor ? anchor.WriteIndex - 1 : Anchor?.WriteIndex ?? Index;
+        Anchor is { Checksum: not null } anchor ? (anchor.Timed?.Index ?? anchor.WriteIndex) - 1
+        : Anchor?.WriteIndex ?? Index;
 
     /// <summary>All entries up to this time are archived.</summary>
     public long ThroughMs { get; init; }

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using ShardStore.Engine;
 using ShardStore.Raft;
 using ShardStore.Storage;
@@ -16,8 +17,16 @@ internal sealed record LogAnchor(ulong Term, ulong WriteIndex, uint? Checksum)
 {
     private const ulong SearchedEntriesMax = 256;
 
+    /// <summary>More than the parts of the largest write.</summary>
+    private const ulong SearchedPartsMax = 2048;
+
     /// <summary>The time of the write, if its kind has one.</summary>
     public long? TimeMs { get; init; }
+
+    /// <summary>If the write has no time, as a later part of a large one, the last entry before it that has one. It is
+    /// null if the log lacked that entry, and in the anchors of release 1.4.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public TimedEntry? Timed { get; init; }
 
     /// <summary>Returns null if the log does not reach from at most that index to at least that index.</summary>
     public static LogAnchor? At(AppendLog log, int shard, ulong index)
@@ -30,7 +39,13 @@ internal sealed record LogAnchor(ulong Term, ulong WriteIndex, uint? Checksum)
             var payload = record.Payload.Span;
             if ((EntryKind)record.Kind == EntryKind.Command
                 && EntryCodec.KindOf(payload) is not (null or ShardEntryKind.Marker or ShardEntryKind.Seal))
-                return new(term, at, Crc32C.Compute(payload)) { TimeMs = EntryCodec.TimeOf(payload) };
+            {
+                return new(term, at, Crc32C.Compute(payload))
+                {
+                    TimeMs = EntryCodec.TimeOf(payload),
+                    Timed = HasTime(record) ? null : TimedBefore(log, shard, at),
+                };
+            }
         }
         return new(term, at, Checksum: null);
     }
@@ -41,8 +56,23 @@ internal sealed record LogAnchor(ulong Term, ulong WriteIndex, uint? Checksum)
         (null, null) => false,
         (_, null) => WriteIndex > other.WriteIndex,
         (null, _) => other.WriteIndex > WriteIndex,
-        _ => (WriteIndex, Checksum) != (other.WriteIndex, other.Checksum),
+        _ => (WriteIndex, Checksum) != (other.WriteIndex, other.Checksum)
+            || (Timed is not null && other.Timed is not null && Timed != other.Timed),
     };
+
+    private static bool HasTime(LogRecord record) => (EntryKind)record.Kind == EntryKind.Command
+        && (EntryCodec.TimeOf(record.Payload.Span) is not null
+            || (EntryParts.IsPart(record.Payload.Span) && EntryParts.IsFirst(record.Payload.Span)));
+
+    private static TimedEntry? TimedBefore(AppendLog log, int shard, ulong index)
+    {
+        for (var at = index - 1; at > 0 && index - at < SearchedPartsMax && TryRead(log, shard, at) is { } record; at--)
+        {
+            if (HasTime(record))
+                return new TimedEntry(at, Crc32C.Compute(record.Payload.Span));
+        }
+        return null;
+    }
 
     private static LogRecord? TryRead(AppendLog log, int shard, ulong index)
     {
@@ -58,3 +88,5 @@ internal sealed record LogAnchor(ulong Term, ulong WriteIndex, uint? Checksum)
         }
     }
 }
+
+internal sealed record TimedEntry(ulong Index, uint Checksum);
