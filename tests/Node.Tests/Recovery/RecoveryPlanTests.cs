@@ -34,6 +34,19 @@ public sealed class RecoveryPlanTests
         Assert.False(Plan("n2,n3").HasWork);
     }
 
+    [Fact]
+    public void A_replica_that_a_move_has_retired_is_neither_chosen_nor_accepted()
+    {
+        var retired = BootstrapLayout.ReplicaIdOf(1, node: 4).Value;
+        var plan = Plan("n2,n3", replica => replica.State is { Node: 4, Shard: 3 }
+            ? replica with { LastTerm = 9, State = replica.State with { Shard = 1, Replica = retired } } : replica);
+        Assert.Equal((1, 1), (plan.Shards[0].Range.Id, plan.Shards[0].Replica.Node));
+
+        var stale = plan.Command with { LostAfterMs = null, Replicas = [new(Shard: 1, retired, Node: 4)] };
+        Assert.Equal("shard 1 has left node 4 since the plan was made", _cluster.Apply(stale).Error);
+        Assert.Equal(4, _cluster.State.Nodes.Count);
+    }
+
     [Theory]
     [InlineData(ReshardStage.Copying, false, ReshardStage.Failed)]
     [InlineData(ReshardStage.Copying, true, ReshardStage.Sealing)]

@@ -41,6 +41,8 @@ internal static class RecoveryLedger
         var state = change.State;
         if (recover.LostAfterMs is { } lostAfterMs)
             SkipLostNumbers(change, lostAfterMs);
+        else if (recover.Level >= CommandLevel.Release15 && FindRetired(state, recover) is { } retired)
+            return MetaResult.Refused($"shard {retired.Shard} has left node {retired.Node} since the plan was made");
         var sole = recover.Replicas.ToDictionary(replica => replica.Shard);
         if (state.Reshards.Active is { } reshard)
             ReshardLedger.Recover(change, recover.IsSealed, isBroken: reshard.Shards.Any(sole.ContainsKey), Reason);
@@ -79,6 +81,13 @@ internal static class RecoveryLedger
                 LeaderNode = recover.Lost.Contains(shard.LeaderNode) ? 0 : shard.LeaderNode,
             };
     }
+
+    /// <summary>Its node may have deleted it already, and would create it again without its data. The replica of an
+    /// empty shard has a number that was never assigned.</summary>
+    private static SoleReplica? FindRetired(MetaState state, RecoverCluster recover) => recover.Replicas.FirstOrDefault(
+        sole => state.Shards.TryGetValue(sole.Shard, out var shard)
+            && !shard.Replicas.Any(replica => replica.ReplicaId == sole.Replica)
+            && BootstrapLayout.IncarnationOf(new(sole.Replica)) < state.Cluster!.NextReplica);
 
     /// <summary>Scaling providers, clients and readers of the event log have seen numbers that the lost changes
     /// assigned, and ignore or confuse those that are not higher.</summary>

@@ -53,7 +53,7 @@ internal sealed class RecoveryPlan
         foreach (var shard in Layout.Shards.Where(shard => reshard?.Shards.Contains(shard.Id) != true))
         {
             if (!HasMajority(shard.Id))
-                Add(shard.Range(), Newest(_replicas[shard.Id].Where(replica => !replica.IsClosed)));
+                Add(shard.Range(), Newest(OnRecord(shard.Id).Where(replica => !replica.IsClosed)));
         }
         var named = _replicas.SelectMany(all => all).SelectMany(replica => replica.NamedShards ?? []);
         UnknownShards = [.. named.Except(Layout.Shards.Select(shard => shard.Id)).Except(Layout.Retired ?? []).Order()];
@@ -118,6 +118,13 @@ internal sealed class RecoveryPlan
     private static SurvivingReplica? Newest(IEnumerable<SurvivingReplica> replicas) =>
         replicas.MaxBy(replica => (replica.LastTerm, replica.State.Last, -replica.State.Node));
 
+    /// <summary>A node deletes a replica that a move has retired as soon as it learns of that, which may be at any
+    /// moment of the recovery.</summary>
+    private IEnumerable<SurvivingReplica> OnRecord(int shard) =>
+        Array.Find(Layout.Shards, each => each.Id == shard) is { } record
+            ? _replicas[shard].Where(replica => record.Replicas.Any(each => each.ReplicaId == replica.State.Replica))
+            : _replicas[shard];
+
     private SurvivingReplica? ContinuingOf(int shard) => _shards.Find(forced => forced.Range.Id == shard) is { } sole
         ? _replicas[shard].FirstOrDefault(replica => replica.State.Replica == sole.Replica.Replica)
         : Newest(_replicas[shard]);
@@ -152,7 +159,7 @@ internal sealed class RecoveryPlan
         var needed = reshard.Stage == ReshardStage.Copying ? reshard.Parents.Select(range => range.Id) : reshard.Shards;
         if (needed.All(HasMajority))
             return reshard.Parents.SelectMany(parent => _replicas[parent.Id]).Any(replica => replica.HasSeal);
-        var chosen = reshard.Shards.SelectMany(id => _replicas[id]).GroupBy(replica => replica.State.Node)
+        var chosen = reshard.Shards.SelectMany(OnRecord).GroupBy(replica => replica.State.Node)
             .Select(node => node.ToDictionary(replica => replica.State.Shard))
             .Where(held => reshard.Shards.All(held.ContainsKey)
                 && (reshard.Parents.All(parent => held[parent.Id].HasSeal)
@@ -160,7 +167,7 @@ internal sealed class RecoveryPlan
             .MaxBy(held => held.Values.Sum(replica => (long)replica.State.Last));
         foreach (var parent in reshard.Parents)
         {
-            Add(parent, chosen?[parent.Id] ?? Newest(_replicas[parent.Id].Where(replica => !replica.IsClosed)));
+            Add(parent, chosen?[parent.Id] ?? Newest(OnRecord(parent.Id).Where(replica => !replica.IsClosed)));
             _shards[^1] = _shards[^1] with { IsParent = chosen is not null };
         }
         if (chosen is null)
