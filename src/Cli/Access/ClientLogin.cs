@@ -8,7 +8,7 @@ namespace ShardStore.Cli.Access;
 /// with the rest.</summary>
 internal sealed class ClientLogin
 {
-    private ClientLogin(string user, string password) => (User, Password) = (user, password);
+    public ClientLogin(string user, string password) => (User, Password) = (user, password);
 
     public string User { get; }
     public string Password { get; }

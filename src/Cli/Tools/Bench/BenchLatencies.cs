@@ -56,6 +56,9 @@ public sealed class BenchLatencies
         return MaxMicros / 1000.0;
     }
 
+    /// <summary>The number of latencies up to the bucket that holds this one.</summary>
+    public long CountUpTo(long micros) => _counts.Take(Buckets.IndexOf(Math.Min(micros, MicrosMax)) + 1).Sum();
+
     public void Add(BenchLatencies other)
     {
         for (var i = 0; i < _counts.Length; i++)

@@ -16,6 +16,12 @@ public sealed record BenchOptions
     /// <summary>Null: no login.</summary>
     internal ClientLogin? Login { get; init; }
 
+    /// <summary>Replaces the rate and the distribution of the keys, unless it is null.</summary>
+    internal ISlotDemand? Demand { get; init; }
+
+    /// <summary>Receives the outcomes, for a caller that watches the run. If null, the run has its own.</summary>
+    internal BenchTally? Tally { get; init; }
+
     internal bool UsesEpoll { get; init; } = OperatingSystem.IsLinux();
 
     /// <summary>How long to run. Unit: seconds. Default 10, range 1 to 86,400.</summary>

@@ -20,7 +20,10 @@ internal sealed class BenchRun : IDisposable
         Options = options;
         Topology = new BenchTopology(options);
         Values = new BenchValues(options);
-        if (trace is not null)
+        Tally = options.Tally ?? new BenchTally();
+        if (options.Demand is not null)
+            _demand = options.Demand;
+        else if (trace is not null)
             _demand = new TraceDemand(trace, options);
         else if (options.Distribution == KeyDistribution.Hotspot)
             _demand = new HotspotDemand(options);
@@ -43,7 +46,7 @@ internal sealed class BenchRun : IDisposable
 
     internal BenchTopology Topology { get; }
 
-    internal BenchTally Tally { get; } = new();
+    internal BenchTally Tally { get; }
 
     internal IKeySource Keys { get; }
 

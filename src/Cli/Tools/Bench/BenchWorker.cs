@@ -16,6 +16,7 @@ internal sealed class BenchWorker : IBenchCommands
     private readonly byte[] _value;
     private readonly byte[] _expected;
     private readonly NodeAddress? _node;
+    private readonly RequestTimes _times;
     private double _nextDueS;
 
     internal BenchWorker(BenchRun run, int number)
@@ -33,8 +34,10 @@ internal sealed class BenchWorker : IBenchCommands
             var nodes = run.Topology.Masters();
             _node = nodes[number % nodes.Count];
         }
-        // Spread over the first interval, so that an even rate is even from the start.
-        _nextDueS = number / Math.Max(run.RateAt(0), 1);
+        _times = new RequestTimes(
+            second => run.RateAt(second) / run.Options.Connections, run.Options.Seconds,
+            (double)number / run.Options.Connections);
+        _nextDueS = run.RateAt(0) > 0 ? _times.Next() : 0;
     }
 
     public NodeAddress? Endpoint { get; }
@@ -56,7 +59,7 @@ internal sealed class BenchWorker : IBenchCommands
         while (_nextDueS <= nowS && batch.Count < _run.Options.Pipeline)
         {
             Add(batch, _run.TimestampAt(_nextDueS), _nextDueS);
-            _nextDueS += _run.Options.Connections / Math.Max(_run.RateAt(_nextDueS), 0.1);
+            _nextDueS = _times.Next();
         }
         // Not past the end: a rate near nothing must not hold up the run. And never now: what is due within this tick
         // would be asked for again and again, at the same time.
