@@ -27,8 +27,7 @@ public readonly record struct CostSample(
                 (leads ? ref served[node].Led : ref served[node].Followed) += shard.Demand.WritesPerSecond;
             }
         }
-        HashSet<NodeId> copying =
-            [.. second.InFlight.Where(move => move.Kind.CopiesData()).SelectMany(move => new[] { move.From, move.To })];
+        var copying = second.CopyingNodes();
         return
             from each in nodes.Zip(served, (load, ops) => (load, ops))
             where each.load.IsSteady && !copying.Contains(each.load.Id)

@@ -177,9 +177,13 @@ public sealed class LoadCalibration(int latelySamples = 0)
             modelled += cores > 0 ? explained[node] : 0;
         }
         _scale.Add(used, modelled);
+        var copying = snapshot.CopyingNodes();
         for (var node = 0; node < explained.Length; node++)
         {
             if (snapshot.Nodes[node] is not { Used.CpuCores: > 0 and var cores } load)
+                continue;
+            // If a copy looked like an overload, the balancer would answer it with more copies.
+            if (copying.Contains(load.Id) && Background(load.Id) is not null)
                 continue;
             var unexplained = cores - (Scale * explained[node]);
             AddUnexplained(load.Id, load.Lasting(unexplained, costs));

@@ -61,4 +61,19 @@ public sealed record ClusterSnapshot
 
     /// <summary>Nearest first; none: forecasts are taken at their word.</summary>
     public ImmutableArray<DemandCorrection> Corrections { get; init; } = [];
+
+    /// <summary>The nodes that send or receive a replica, or that split or merge one. That takes CPU which no request
+    /// explains, and which will not last.</summary>
+    internal HashSet<NodeId> CopyingNodes()
+    {
+        HashSet<NodeId> nodes = [];
+        foreach (var move in InFlight.Where(move => move.Kind.CopiesData()))
+        {
+            nodes.UnionWith([move.From, move.To]);
+            nodes.UnionWith(Shards.Where(shard => shard.Id == move.Shard).Select(shard => shard.Leader));
+        }
+        foreach (var shard in Resharding.SelectMany(id => Shards.Where(shard => shard.Id == id)))
+            nodes.UnionWith(shard.Replicas.Select(replica => replica.Node));
+        return nodes;
+    }
 }

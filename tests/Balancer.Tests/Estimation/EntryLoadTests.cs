@@ -139,12 +139,34 @@ public class EntryLoadTests
         }
     }
 
-    private static ClusterSnapshot Learned(ClusterSnapshot second)
+    [Theory]
+    [InlineData(BalancerMode.Predictive, "move")]
+    [InlineData(BalancerMode.Predictive, "split")]
+    [InlineData(BalancerMode.Reactive, "move")]
+    [InlineData(BalancerMode.Reactive, "split")]
+    [InlineData(BalancerMode.Reactive, "nothing")]
+    public void A_copy_is_not_an_overload(BalancerMode mode, string running)
+    {
+        var cluster = new TestCluster { Policy = new() { Mode = mode } }.AddNodes(4)
+            .AddShard(0.2, [1, 2, 3], TestCluster.Flat(0.2)).AddShard(0.1, [2, 3, 1]).AddShard(0.3, [3, 1, 2]);
+        var before = cluster.Snapshot();
+        var during = Busy(cluster, 1, isStarting: false).Snapshot() with
+        {
+            InFlight = running == "move" ? [new(1, new NodeId(2), new NodeId(4), MoveKind.ReplicaMove, 0)] : [],
+            Resharding = running == "split" ? [2] : [],
+        };
+
+        var decision = Planner.Decide(Learned(before, during), TestCluster.NowMs, 1);
+
+        Assert.Equal(running != "nothing", decision.Outlooks[0].BreachMsAct is null);
+    }
+
+    private static ClusterSnapshot Learned(params ClusterSnapshot[] phases)
     {
         var learning = new CostLearning(new NodeSpeeds(), latelySamples: 7);
-        for (var i = 0; i < 20; i++)
+        foreach (var second in phases.SelectMany(phase => Enumerable.Repeat(phase, 20)))
             learning.Observe(second);
-        return learning.Refine(second);
+        return learning.Refine(phases[^1]);
     }
 
     private static TestCluster Busy(TestCluster cluster, int id, bool isStarting) =>

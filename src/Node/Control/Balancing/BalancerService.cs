@@ -189,7 +189,6 @@ public sealed class BalancerService(
             })],
             KnowsClientZones = entries is not null && Features.Distance.IsEnabledAt(view.Level),
             JointUses = JointUses,
-            Resharding = [.. (view.Reshards.Active?.Shards ?? []).Select(id => new ShardId(id))],
             VetoedShards = RecommendationKeeper.VetoedShards(view, unixMs),
             Kept = RecommendationKeeper.Kept(view, unixMs),
         });

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ShardStore.Balancer;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
@@ -47,6 +48,7 @@ public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads
             Nodes = [.. view.Nodes.Select(node => MeasuredOf(node, nowMonotonicMs))],
             Shards = [.. view.Map.Shards.Select(ShardOf)],
             InFlight = MoveRecords.InFlight(view),
+            Resharding = ReshardingOf(view),
         };
     }
 
@@ -80,6 +82,7 @@ public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads
                     DeliberateMoves = records.GetValueOrDefault(shard.Id.Value)?.DeliberateMoves ?? [],
                 })],
             InFlight = MoveRecords.InFlight(view),
+            Resharding = ReshardingOf(view),
             RecentMoves = finished,
             CopyBytesPerSecond =
                 _copies.Observe(view.Migrations, policy.Limits.BytesPerSecondMax, view.Policy?.SetMs ?? 0),
@@ -93,6 +96,9 @@ public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads
             Policy = policy,
         };
     }
+
+    private static ImmutableArray<ShardId> ReshardingOf(MetaView view) =>
+        [.. (view.Reshards.Active?.Shards ?? []).Select(id => new ShardId(id))];
 
     /// <summary>Without this, a round that follows a transfer closely would count the shard for its old leader.
     /// </summary>
