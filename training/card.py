@@ -1,12 +1,12 @@
 """What is shipped beside the model: its card, and vectors that tell whether a runtime computes what we trained."""
 
 import json
+from typing import Any
 
 import numpy as np
 import torch
 
 import features
-import score
 
 VECTORS = 8
 PARAGRAPH = "\n\n"
@@ -37,15 +37,16 @@ LIMITS = """## Limitations
 
 PROTOCOL = """## Scores on held-out sources
 
-The bundled model was trained on all sources, so it cannot be scored fairly on them. Each table below shows a model that
-was trained without that source, for the number of steps in its heading. It forecasts 30 steps from every point in the
-last 40% of each of the source's individual series.
+The bundled model was trained on all sources, so it cannot be scored fairly on them. Each row below shows a model that
+was trained without that source. It forecasts 30 steps from every point in the last 40% of each of the source's
+individual series. The number in a score's name is the number of steps that it covers.
 
 - relM is the mean absolute error relative to repeating the last value, as a geometric mean over series.
 - relP is the same ratio for the pinball loss of the 0.9 quantile.
 - cover is the fraction of values at or below the 0.9 quantile.
-- F1 scores the prediction of overloads within 12 steps, by the median (point) and by the 0.9 quantile (q90), from
-  points with no recent overload."""
+- F1 scores the prediction of overloads within 12 steps by the 0.9 quantile, from points with no recent overload. The
+  last column is that score for repeating the last value."""
+SCORES = ("relM1", "relM12", "relM30", "relP12", "cover12", "F1 q90")
 
 
 def text(series, arguments, digest, reports):
@@ -54,10 +55,18 @@ def text(series, arguments, digest, reports):
         seed=arguments.seed, training_steps=arguments.steps, digest=digest)
     parts = [head, LIMITS, _sources(series)]
     if reports:
-        parts.append(PROTOCOL)
-        parts.extend(f"### {report['source']} ({report['series']} series, {report['steps']} training steps)\n\n"
-                     + score.table(report["rows"]) for report in reports)
+        parts += [PROTOCOL, _scores(reports)]
     return PARAGRAPH.join(parts) + "\n"
+
+
+def _scores(reports: list[dict[str, Any]]) -> str:
+    names = ["source", "series", "training steps", *SCORES, "F1 naive"]
+    lines = ["| " + " | ".join(names) + " |", "|---" * len(names) + "|"]
+    for report in reports:
+        scores = [*(report["rows"]["lstm"][name] for name in SCORES), report["rows"]["naive"]["F1 q90"]]
+        cells = [report["source"], str(report["series"]), str(report["steps"]), *(f"{one:.2f}" for one in scores)]
+        lines.append("| " + " | ".join(cells) + " |")
+    return "\n".join(lines)
 
 
 def _sources(series):

@@ -9,9 +9,8 @@ internal sealed class FailoverTrials(NemesisCluster cluster, FailoverKind kind)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
-    public async Task<IReadOnlyList<double>> RunAsync(int trials, TextWriter log)
+    public async Task RunAsync(Run run, int trials)
     {
-        var gaps = new List<double>();
         var shape = new LoadShape
         {
             Name = kind.ToString(),
@@ -24,14 +23,11 @@ internal sealed class FailoverTrials(NemesisCluster cluster, FailoverKind kind)
         {
             await cluster.WaitHealthyAsync();
             await load.WaitServedAsync(Patience);
-            var gap = await LoseLeaderAsync(load);
-            gaps.Add(gap);
-            log.WriteLine(FormattableString.Invariant($"  {kind} {trial}: {gap:0.000} s"));
+            run.Record("Seconds without a write", await LoseLeaderAsync(load));
         }
         await load.StopAsync();
         var lost = await load.ReadBackAsync(cluster.Endpoints);
-        log.WriteLine($"  {load.Counts}; {load.KeysWritten} keys read back, {lost.Count} lost");
-        return lost.Count == 0 ? gaps : throw new InvalidOperationException(string.Join('\n', lost));
+        run.Expect(lost.Count == 0, $"no write is lost: {string.Join('\n', lost)}");
     }
 
     private async Task<double> LoseLeaderAsync(CheckedLoad load)

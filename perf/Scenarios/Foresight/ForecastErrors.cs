@@ -15,12 +15,6 @@ internal sealed class ForecastErrors
     public double Median => Percentiles.Of(_said, 50);
     public double MedianIfNothingChanged => Percentiles.Of(_stayed, 50);
 
-    public void Add(ForecastErrors others)
-    {
-        _said.AddRange(others._said);
-        _stayed.AddRange(others._stayed);
-    }
-
     /// <summary>Of each shard's demand, so many steps ahead.</summary>
     /// <param name="forecasts">As the nodes gave them out, one a shard and step.</param>
     /// <param name="came">By shard.</param>

@@ -1,112 +1,99 @@
-using ShardStore.Tests;
+using ShardStore.Balancer;
+using SeriesView = ShardStore.Node.Interfaces.Admin.Contracts.SeriesView;
 
 namespace ShardStore.Scenarios.Foresight;
 
-/// <summary>One replay on a fresh cluster that is told the days before.</summary>
-/// <param name="plan">What is replayed.</param>
-/// <param name="start">Starts the cluster.</param>
-internal sealed class ForesightRun(ReplayPlan plan, Func<Task<ReplayedCluster>> start)
+/// <summary>One replay on a new cluster that is given the history of the days before.</summary>
+internal sealed class ForesightRun(Run run, ReplayPlan plan)
 {
-    private const double FirstThreshold = 1;
     private const double ThresholdMin = 0.1;
     private const int CompilingSteps = 15;
 
     /// <summary>Before what is judged begins, so that its first outlook knows the limit.</summary>
     private const int LimitAtStep = ReplayPlan.WarmUpSteps - 8;
 
-    /// <param name="name">For the report.</param>
-    public async Task<ForesightResult> RunAsync(string name)
+    private readonly long _beganMs = (long)(1000 * Run.UnixSeconds);
+
+    private string HotNode => $"n{plan.HotNode}";
+
+    public async Task PlayAsync()
     {
-        await using var cluster = await start();
-        await cluster.SetPolicyAsync(FirstThreshold);
-        await using var replay = await cluster.ReplayAsync(plan);
-        await cluster.ImportAsync(plan.HistoryText(replay.BeganUnixMs));
-        var watch = new ForesightWatch(cluster.Api);
-        using var over = new CancellationTokenSource();
-        var watching = watch.RunAsync(over.Token);
-        string[] bench;
-        double limit;
-        try
+        await SetThresholdAsync(1);
+        var load = run.Start([.. Enumerable.Range(1, DayLoad.Shards).Select(shard =>
+            Testbed.Costly(run.Cluster.Clients) with
+            {
+                Connections = 16,
+                Pipeline = 1,
+                Demand = new RangeDemand(
+                    RangeDemand.Part(shard - 1, DayLoad.Shards), at => plan.RateAt(shard, at - (_beganMs / 1000.0))),
+            })]);
+        await run.Cluster.ImportAsync(plan.HistoryText(_beganMs));
+        var watch = new ForesightWatch(run.Api);
+        await using (new Background(watch.RunAsync))
         {
-            limit = await SetLimitAsync(cluster, replay);
-            bench = await replay.EndAsync();
+            await ReachAsync(LimitAtStep);
+            await SetLimitAsync();
+            await ReachAsync(ReplayPlan.Steps);
         }
-        finally
-        {
-            await over.CancelAsync();
-            await watching;
-        }
-        var result = ResultOf(watch, (await DemandAsync(cluster), await UseAsync(cluster)), limit, replay);
-        return result with
-        {
-            Name = name,
-            Bench = string.Join(", ", bench),
-            Disturbance = await cluster.IsLaidOutAsync() ? result.Disturbance : "leaders changed",
-        };
+        run.Record("Errors", load.Take().Errors);
+        await RecordAsync(watch);
+        if (!await run.Cluster.Layout.HoldsAsync() || watch.Unanswered > 0)
+            run.Say("the leaders have changed, or the nodes did not always answer");
     }
-
-    private ForesightResult ResultOf(
-        ForesightWatch watch, (Dictionary<int, MeasuredSteps> Demand, Dictionary<string, MeasuredSteps> Use) came,
-        double limit, Replay replay)
-    {
-        var range = RangeOf(replay);
-        var hotNode = ReplayedCluster.NameOf(plan.HotNode);
-        var judges = watch.Outlooks.GroupBy(outlook => outlook.Node).ToDictionary(
-            outlooks => outlooks.Key, outlooks => new BreachJudge([.. outlooks], came.Use[outlooks.Key], range));
-        var breach = judges[hotNode].BreachMs();
-        ForecastErrors Demand(int ahead) => ForecastErrors.OfDemand(watch.Demand, came.Demand, ahead, range);
-        ForecastErrors Use(int ahead) => ForecastErrors.OfUse(watch.Outlooks, came.Use, ahead, range);
-        return new ForesightResult
-        {
-            Name = "",
-            HotShard = plan.HotShard,
-            HotNode = hotNode,
-            LimitCores = limit * ReplayedCluster.CapacityCores,
-            DemandFar = Demand(ReplayPlan.Horizon),
-            DemandNear = Demand(ForesightResult.NearSteps),
-            UseFar = Use(ReplayPlan.Horizon),
-            UseNear = Use(ForesightResult.NearSteps),
-            BreachMinutes = breach is { } at ? Minutes(at - range.FromMs) : null,
-            LeadMinutes = breach is { } then ? Minutes(judges[hotNode].LeadMs(then)) : 0,
-            OffMinutes = breach is { } moment && judges[hotNode].OffMs(moment) is { } off ? Minutes(off) : null,
-            Calls = judges.Values.Aggregate(default(CallCounts), (sum, judge) => sum.With(judge.Count())),
-            Disturbance = watch.Unanswered > 0 ? $"{watch.Unanswered} times no answer" : "",
-            Bench = "",
-        };
-    }
-
-    /// <summary>What the machine takes for an operation depends on what else it does, so the limit is put where the hot
-    /// node of this very run will come to in the rise, by what it took so far. Unit: share of the capacity.</summary>
-    private async Task<double> SetLimitAsync(ReplayedCluster cluster, Replay replay)
-    {
-        var at = replay.At(LimitAtStep);
-        await Waiting.LastAsync(TimeSpan.FromMilliseconds(at - DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()));
-        var cost = CostOf(
-            await DemandAsync(cluster), await UseAsync(cluster), new TimeRange(replay.At(CompilingSteps), at));
-        var limit = Math.Round(Math.Clamp(cost.Share(plan.OpsAtLimit), ThresholdMin, 1), 3);
-        await cluster.SetPolicyAsync(limit);
-        return limit;
-    }
-
-    /// <summary>What counts: after the warm-up, and until the load ends.</summary>
-    private static TimeRange RangeOf(Replay replay) => new(
-        replay.At(ReplayPlan.WarmUpSteps), replay.At(ReplayPlan.Steps));
 
     /// <summary>Of the trace, whose steps are five minutes long.</summary>
     private static double Minutes(long milliseconds) =>
         milliseconds / 60_000.0 * (DayLoad.StepSeconds / ReplayPlan.StepSeconds);
 
-    private static async Task<Dictionary<int, MeasuredSteps>> DemandAsync(ReplayedCluster cluster) =>
-        (await cluster.MeasuredAsync("shard", "opsPerSecond")).ToDictionary(view => view.Id, MeasuredSteps.Of);
+    private long MsAt(int step) => _beganMs + (step * ReplayPlan.StepSeconds * 1000L);
 
-    private static async Task<Dictionary<string, MeasuredSteps>> UseAsync(ReplayedCluster cluster) =>
-        (await cluster.MeasuredAsync("node", "cpuShare"))
-            .ToDictionary(view => ReplayedCluster.NameOf(view.Id), MeasuredSteps.Of);
+    private Task ReachAsync(int step) => run.WaitAsync((MsAt(step) / 1000.0) - Run.UnixSeconds);
+
+    private async Task RecordAsync(ForesightWatch watch)
+    {
+        var (range, use) = (new TimeRange(MsAt(ReplayPlan.WarmUpSteps), MsAt(ReplayPlan.Steps)), await UseAsync());
+        var demand = ForecastErrors.OfDemand(watch.Demand, await DemandAsync(), ReplayPlan.Horizon, range);
+        var cpu = ForecastErrors.OfUse(watch.Outlooks, use, ReplayPlan.Horizon, range);
+        run.Record(ForesightBenchmark.DemandError, 100 * demand.Median);
+        run.Record("Without a forecast of demand %", 100 * demand.MedianIfNothingChanged);
+        run.Record(ForesightBenchmark.CpuError, 100 * cpu.Median);
+        run.Record("Without a forecast of CPU %", 100 * cpu.MedianIfNothingChanged);
+        var judges = watch.Outlooks.GroupBy(outlook => outlook.Node).ToDictionary(
+            outlooks => outlooks.Key, outlooks => new BreachJudge([.. outlooks], use[outlooks.Key], range));
+        var breach = judges[HotNode].BreachMs();
+        run.Record(ForesightBenchmark.Lead, breach is { } atMs ? Minutes(judges[HotNode].LeadMs(atMs)) : 0);
+        if (breach is { } moment && judges[HotNode].OffMs(moment) is { } off)
+            run.Record("Its time was off by min", Minutes(off));
+        run.Say($"outlooks: {judges.Values.Aggregate(default(CallCounts), (sum, judge) => sum.With(judge.Count()))}");
+    }
+
+    /// <summary>The cost of a request depends on what else the machine does, so the limit is put where the hot node of
+    /// this very run will be during the rise, judging by its cost so far.</summary>
+    private async Task SetLimitAsync()
+    {
+        var cost = CostOf(await DemandAsync(), await UseAsync(), new(MsAt(CompilingSteps), MsAt(LimitAtStep)));
+        await SetThresholdAsync(Math.Round(Math.Clamp(cost.Share(plan.OpsAtLimit), ThresholdMin, 1), 3));
+    }
+
+    private Task SetThresholdAsync(double threshold) => run.Cluster.SetPolicyAsync(BalancingPolicy.Default with
+    {
+        Mode = BalancerMode.Off,
+        Triggers = new() { HorizonMinutes = ReplayPlan.Horizon * ReplayPlan.StepSeconds / 60.0, Threshold = threshold },
+    });
+
+    private Task<SeriesView[]> MeasuredAsync(string kind, string metric) => run.Api.SeriesAsync(
+        $"kind={kind}&metric={metric}&step={ReplayPlan.StepSeconds}&points={2 * ReplayPlan.Steps}");
+
+    private async Task<Dictionary<int, MeasuredSteps>> DemandAsync() =>
+        (await MeasuredAsync("shard", "opsPerSecond")).ToDictionary(view => view.Id, MeasuredSteps.Of);
+
+    private async Task<Dictionary<string, MeasuredSteps>> UseAsync() =>
+        (await MeasuredAsync("node", "cpuShare")).ToDictionary(view => $"n{view.Id}", MeasuredSteps.Of);
 
     private NodeCost CostOf(
         Dictionary<int, MeasuredSteps> demand, Dictionary<string, MeasuredSteps> use, TimeRange range)
     {
-        var hotNode = use[ReplayedCluster.NameOf(plan.HotNode)];
+        var hotNode = use[HotNode];
         var points = new List<(double Ops, double Share)>();
         foreach (var at in hotNode.Within(range))
         {

@@ -58,14 +58,8 @@ internal sealed class ReplayPlan
         return new ReplayPlan(load.Times(peakRate / plan.PeakOps), plan._first);
     }
 
-    /// <summary>The window as `bench --replay` takes it.</summary>
-    public string ReplayText()
-    {
-        var text = new StringBuilder("# unit: operations per second\ntimestamp," + Columns());
-        for (var step = 0; step <= Steps; step++)
-            AddRow(text, (long)(step * DayLoad.StepSeconds), _first + step);
-        return text.ToString();
-    }
+    /// <summary>The requests per second to a shard, at a time since the replay began.</summary>
+    public double RateAt(int shard, double seconds) => _load.RateAt(shard, _first + (seconds / StepSeconds));
 
     /// <summary>All that was before, on the clock of a cluster whose replay began at <paramref name="beganUnixMs"/>, as
     /// `ctl series import` takes it.</summary>

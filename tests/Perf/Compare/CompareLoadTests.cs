@@ -1,5 +1,5 @@
-using ShardStore.Scenarios.Compare;
-using ShardStore.Scenarios.Foresight;
+using ShardStore.Cli.Tools.Bench;
+using ShardStore.Scenarios.Running;
 using Xunit;
 
 namespace ShardStore.Perf.Tests.Compare;
@@ -43,7 +43,6 @@ public sealed class CompareLoadTests
         // One second alone does not count; 102 has two full neighbours; 106 has only what is before it.
         Assert.Equal(5, use.Over(0.95, 2, range));
         Assert.Equal(15, use.Over(0.75, 2, range));
-        Assert.Equal(1, use.Silent(2, range));
     }
 
     [Fact]
@@ -62,29 +61,9 @@ public sealed class CompareLoadTests
         Assert.Equal(4, held.Full(2, new SecondRange(100, 110)));
     }
 
-    [Theory]
-    [InlineData(10_000, 5, 10_000)]
-    [InlineData(10_001, 5, 15_000)]
-    [InlineData(14_999, 5, 15_000)]
-    public void A_load_begins_on_a_boundary_of_steps(long unixMs, int stepSeconds, long expected) =>
-        Assert.Equal(expected, CompareRun.StepAfter(unixMs, stepSeconds));
-
-    [Fact]
-    public void A_load_to_measure_by_follows_from_what_is_known()
-    {
-        // 0.7 of a quarter core, less what a node needs for nothing.
-        Assert.Equal((0.175 - 0.05) / 0.002, CompareCalibration.HighRate(new NodeCost(0.05, 0.002), 0.25), 9);
-        Assert.Equal(0.025 / 0.002, CompareCalibration.HighRate(new NodeCost(0.22, 0.002), 0.25), 9);
-        var assumed = CompareCalibration.HighRate(CompareCalibration.Assumed, 0.25);
-        Assert.Equal(assumed, CompareCalibration.HighRate(new NodeCost(0, 0), 0.25));
-        Assert.True(CompareCalibration.Agree(1, 1.1));
-        Assert.False(CompareCalibration.Agree(1, 1.2));
-        Assert.False(CompareCalibration.Agree(0, 0));
-    }
-
     private static List<double> Times(Func<double, double> rateAt, double endS, double phase)
     {
-        var times = new LaneTimes(rateAt, endS, phase);
+        var times = new RequestTimes(rateAt, endS, 1 - phase);
         var found = new List<double>();
         for (var at = times.Next(); at < endS - 1e-9; at = times.Next())
             found.Add(at);

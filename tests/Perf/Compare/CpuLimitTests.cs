@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using ShardStore.Scenarios.Compare;
+using ShardStore.Scenarios.Running;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
 using Xunit;

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
 using ShardStore.Cli.Files;
-using ShardStore.Scenarios.Compare;
-using ShardStore.Scenarios.Foresight;
+using ShardStore.Scenarios.Balancing;
+using ShardStore.Scenarios.Running;
 using ShardStore.Tests;
 using Xunit;
 using Xunit.Abstractions;
@@ -43,7 +43,7 @@ public sealed class PlanSearchTests(ITestOutputHelper output)
     [Fact]
     public void The_same_seed_and_round_make_the_same_plan_and_others_others()
     {
-        string PlanOf(int seed, int round) => Find(seed, round).HistoryText(1_800_000_000_000);
+        string PlanOf(int seed, int round) => Find(seed, round).HistoryText(1_800_000_000_000, 16);
         Assert.Equal(PlanOf(1, 1), PlanOf(1, 1));
         Assert.NotEqual(PlanOf(1, 1), PlanOf(1, 2));
         Assert.NotEqual(PlanOf(1, 1), PlanOf(2, 1));
@@ -65,7 +65,7 @@ public sealed class PlanSearchTests(ITestOutputHelper output)
         var search = new PlanSearch(Asked(3), Cost);
         var (first, second) = (search.Find(null, 1), search.Find(null, 2));
         Assert.Null(PlanSearch.Misfit(first));
-        Assert.NotEqual(first.HistoryText(1_800_000_000_000), second.HistoryText(1_800_000_000_000));
+        Assert.NotEqual(first.HistoryText(1_800_000_000_000, 16), second.HistoryText(1_800_000_000_000, 16));
     }
 
     [LongFact]
@@ -114,7 +114,7 @@ public sealed class PlanSearchTests(ITestOutputHelper output)
     {
         const long beganMs = 1_800_000_000_000;
         var plan = Find(1, 1);
-        var history = TraceFile.Parse(new StringReader(plan.HistoryText(beganMs)), "made");
+        var history = TraceFile.Parse(new StringReader(plan.HistoryText(beganMs, 16)), "made");
         Assert.Equal(ComparePlan.HistoryStepsMax, history.TimesS.Count);
         Assert.Equal(beganMs / 1000, history.TimesS[^1] + plan.Script.StepSeconds);
         for (var shard = 1; shard <= plan.Script.Shards; shard++)
@@ -124,6 +124,20 @@ public sealed class PlanSearchTests(ITestOutputHelper output)
             Assert.Equal(plan.Script.RateOf(shard, plan.Script.FirstPoint - ComparePlan.LeadInSteps), now, 6);
             Assert.InRange(before, 0.3 * now, 3 * now);
         }
+    }
+
+    [Fact]
+    public void Without_a_number_of_shards_each_series_uses_slots_of_its_nodes_only_shard()
+    {
+        var plan = new PlanSearch(Asked(3) with { Shards = 0 }, Cost).Find(Days(), 1);
+        var slots = Enumerable.Range(1, 18).Select(each => (Series: each, Slots: plan.SlotsOf(each, 3))).ToArray();
+        Assert.Equal(16_384, slots.DistinctBy(each => each.Slots).Sum(each => each.Slots.Last - each.Slots.First + 1));
+        Assert.All(slots, each =>
+        {
+            var shard = RangeDemand.Part(plan.Script.LeaderOf(each.Series) - 1, 3);
+            Assert.True(shard.First <= each.Slots.First && each.Slots.Last <= shard.Last, $"{each}");
+        });
+        Assert.Equal(3, TraceFile.Parse(new StringReader(plan.HistoryText(1_800_000_000_000, 3)), "made").Values.Count);
     }
 
     [TraceTheory("servers_azure2017_cpu_64.csv")]
@@ -147,7 +161,7 @@ public sealed class PlanSearchTests(ITestOutputHelper output)
     private static CompareArguments Asked(int nodes) => new()
     {
         Nodes = nodes,
-        Shards = 0,
+        Shards = 16,
         Rounds = 5,
         Seconds = 60,
         CapacityCores = CapacityCores,

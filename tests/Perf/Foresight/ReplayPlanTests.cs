@@ -1,6 +1,7 @@
 using System.Globalization;
 using ShardStore.Cli.Files;
 using ShardStore.Scenarios.Foresight;
+using ShardStore.Scenarios.Running;
 using Xunit;
 
 namespace ShardStore.Perf.Tests.Foresight;
@@ -11,8 +12,8 @@ public sealed class ReplayPlanTests
     [Fact]
     public void The_same_seed_makes_the_same_days_and_another_one_others()
     {
-        Assert.Equal(PlanOf(3).ReplayText(), PlanOf(3).ReplayText());
-        Assert.NotEqual(PlanOf(3).ReplayText(), PlanOf(4).ReplayText());
+        Assert.Equal(RatesOf(PlanOf(3)), RatesOf(PlanOf(3)));
+        Assert.NotEqual(RatesOf(PlanOf(3)), RatesOf(PlanOf(4)));
     }
 
     [Theory]
@@ -22,12 +23,11 @@ public sealed class ReplayPlanTests
     public void The_limit_is_due_after_a_calm_and_passed_by_far(int seed)
     {
         var plan = PlanOf(seed);
-        var trace = TraceFile.Parse(new StringReader(plan.ReplayText()), "made");
-        Assert.Equal((DayLoad.Shards, ReplayPlan.Steps + 1), (trace.Columns.Count, trace.TimesS.Count));
+        var rates = RatesOf(plan);
         double HotAt(int step) => NodeCost.Weighed(
-            Enumerable.Range(1, DayLoad.Shards).Where(IsLed).Sum(shard => trace.Values[shard - 1][step]),
+            Enumerable.Range(1, DayLoad.Shards).Where(IsLed).Sum(shard => rates[shard - 1][step]),
             Enumerable.Range(1, DayLoad.Shards).Where(shard => !IsLed(shard))
-                .Sum(shard => trace.Values[shard - 1][step]));
+                .Sum(shard => rates[shard - 1][step]));
         bool IsLed(int shard) => ReplayPlan.LeaderOf(shard) == plan.HotNode;
 
         var calm = Enumerable.Range(ReplayPlan.WarmUpSteps, 10).Average(HotAt);
@@ -35,7 +35,7 @@ public sealed class ReplayPlanTests
         var after = Enumerable.Range(ReplayPlan.LeadSteps, ReplayPlan.Steps - ReplayPlan.LeadSteps).Max(HotAt);
         Assert.True(after > 1.05 * plan.OpsAtLimit, $"{after} after {plan.OpsAtLimit}");
         Assert.Equal(plan.PeakOps, Enumerable.Range(0, ReplayPlan.Steps + 1)
-            .Max(step => trace.Values.Sum(column => column[step])), 0.01);
+            .Max(step => rates.Sum(column => column[step])), 0.01);
     }
 
     [Fact]
@@ -46,8 +46,7 @@ public sealed class ReplayPlanTests
         var history = TraceFile.Parse(new StringReader(plan.HistoryText(began)), "made");
         Assert.Equal(1_799_999_999, history.TimesS[^1]);
         Assert.True(history.TimesS.Count > 7 * DayLoad.DaySteps, $"{history.TimesS.Count} steps");
-        var replay = TraceFile.Parse(new StringReader(plan.ReplayText()), "made");
-        var jump = Math.Abs(history.Values[0][^1] - replay.Values[0][0]) / replay.Values[0][0];
+        var jump = Math.Abs(history.Values[0][^1] - plan.RateAt(1, 0)) / plan.RateAt(1, 0);
         Assert.True(jump < 0.25, $"{jump} off");
     }
 
@@ -77,6 +76,9 @@ public sealed class ReplayPlanTests
 
     private static double Total(DayLoad load, int step) =>
         Enumerable.Range(1, DayLoad.Shards).Sum(shard => load.RateAt(shard, step));
+
+    private static double[][] RatesOf(ReplayPlan plan) => [.. Enumerable.Range(1, DayLoad.Shards).Select(
+        shard => Enumerable.Range(0, ReplayPlan.Steps + 1).Select(step => plan.RateAt(shard, step)).ToArray())];
 
     private static ReplayPlan PlanOf(int seed) => ReplayPlan.Of(DayLoad.Made(seed), peakRate: 1_000);
 }
