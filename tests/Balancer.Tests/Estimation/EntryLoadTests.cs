@@ -150,10 +150,11 @@ public class EntryLoadTests
         var cluster = new TestCluster { Policy = new() { Mode = mode } }.AddNodes(4)
             .AddShard(0.2, [1, 2, 3], TestCluster.Flat(0.2)).AddShard(0.1, [2, 3, 1]).AddShard(0.3, [3, 1, 2]);
         var before = cluster.Snapshot();
+        var move = new MoveInFlight(new ShardId(1), new NodeId(2), new NodeId(4), MoveKind.ReplicaMove, 0);
         var during = Busy(cluster, 1, isStarting: false).Snapshot() with
         {
-            InFlight = running == "move" ? [new(1, new NodeId(2), new NodeId(4), MoveKind.ReplicaMove, 0)] : [],
-            Resharding = running == "split" ? [2] : [],
+            InFlight = running == "move" ? [move] : [],
+            Resharding = running == "split" ? [new ShardId(2)] : [],
         };
 
         var decision = Planner.Decide(Learned(before, during), TestCluster.NowMs, 1);
