@@ -1,3 +1,4 @@
+using ShardStore.Tests;
 using ShardStore.Tests.Nemesis;
 
 namespace ShardStore.Scenarios.FaultRuns;
@@ -9,8 +10,9 @@ internal sealed class FaultBenchmark(int nodes, int seed, int seconds)
     public int? ElectionMs { get; init; }
     public int BusyThreads { get; init; }
 
-    private static string? Missing =>
-        Environment.IsPrivilegedProcess ? IndependentLoad.Missing : "network namespaces need root";
+    private static string? Missing => Environment.IsPrivilegedProcess
+        ? OutsidePrograms.Missing(OutsidePrograms.Ip, OutsidePrograms.Nft) ?? IndependentLoad.Missing
+        : "network namespaces need root";
 
     public Benchmark Inject(IReadOnlyList<Fault> faults) => new("nemesis", new Scenario("nemesis", async run =>
     {
