@@ -39,6 +39,6 @@ internal sealed record Preset(string Name, string Options, params IReadOnlyList<
             return Options.Split(' ');
         var path = Path.Combine(Environment.GetEnvironmentVariable(TracesVariable) ?? "", Trace);
         return File.Exists(path) ? [.. Options.Split(' '), "--trace", path] : throw new ArgumentException(
-            $"{Name} needs {Trace}; set {TracesVariable} to its directory (see training/README.md#traces)");
+            $"{Name} needs {Trace}; set {TracesVariable} to its directory (see training/README.md)");
     }
 }

@@ -195,6 +195,9 @@ public static class Features
     public static Feature ChangeStreams { get; } = new(
         CommandLevel.Release15, "The changes of keys can be captured into streams, and exported to another server.");
 
+    public static Feature CheckedRecoveries { get; } = new(
+        CommandLevel.Release15, "A recovery is rejected if a move has retired one of the replicas in its plan.");
+
     public static ImmutableArray<Feature> All { get; } =
     [
         .. typeof(Features).GetProperties(BindingFlags.Public | BindingFlags.Static)

@@ -41,7 +41,7 @@ internal static class RecoveryLedger
         var state = change.State;
         if (recover.LostAfterMs is { } lostAfterMs)
             SkipLostNumbers(change, lostAfterMs);
-        else if (recover.Level >= CommandLevel.Release15 && FindRetired(state, recover) is { } retired)
+        else if (Features.CheckedRecoveries.IsEnabledAt(recover.Level) && FindRetired(state, recover) is { } retired)
             return MetaResult.Refused($"shard {retired.Shard} has left node {retired.Node} since the plan was made");
         var sole = recover.Replicas.ToDictionary(replica => replica.Shard);
         if (state.Reshards.Active is { } reshard)
