@@ -19,7 +19,16 @@ internal sealed record PlainCopy(long Bytes, double Seconds)
         var (bytes, number) = (0L, 0);
         var began = Stopwatch.GetTimestamp();
         foreach (var path in Directory.EnumerateFiles(from, "log.*", SearchOption.AllDirectories))
-            bytes += CopyFile(path, Path.Combine(copy, $"{number++}"), block);
+        {
+            try
+            {
+                bytes += CopyFile(path, Path.Combine(copy, $"{number++}"), block);
+            }
+            catch (FileNotFoundException)
+            {
+                // The node has replaced the segment by a compressed one meanwhile.
+            }
+        }
         var seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
         Directory.Delete(copy, recursive: true);
         return new PlainCopy(bytes, seconds);

@@ -93,12 +93,18 @@ internal sealed class AdminApi(IReadOnlyList<string> endpoints) : IDisposable
     /// <summary>Replaces the policy in force, whatever its version.</summary>
     public async Task SetPolicyAsync(string document)
     {
-        var current = await GetAsync<PolicyView>("policy");
         using var parsed = JsonDocument.Parse(document);
-        var policy = new PolicyView(current.Version, parsed.RootElement);
-        using var answer = await FirstAsync(endpoint => _http.PutAsJsonAsync(
-            Url(endpoint, "policy"), policy, JsonSerializerOptions.Web));
-        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
+        while (true)
+        {
+            var policy = new PolicyView((await GetAsync<PolicyView>("policy")).Version, parsed.RootElement);
+            using var answer = await FirstAsync(endpoint => _http.PutAsJsonAsync(
+                Url(endpoint, "policy"), policy, JsonSerializerOptions.Web));
+            if (answer.IsSuccessStatusCode)
+                return;
+            // A new cluster stores its first policy a moment after it is ready.
+            var isOvertaken = (await GetAsync<PolicyView>("policy")).Version > policy.Version;
+            Assert.True(isOvertaken, await answer.Content.ReadAsStringAsync());
+        }
     }
 
     /// <summary>False when the move was refused, or nobody could be asked.</summary>
