@@ -1,3 +1,4 @@
+using ShardStore.Tests;
 using ShardStore.Tests.Load;
 using ShardStore.Tests.Nemesis;
 
@@ -32,9 +33,17 @@ internal sealed class FailoverTrials(NemesisCluster cluster, FailoverKind kind)
 
     private async Task<double> LoseLeaderAsync(CheckedLoad load)
     {
-        var leader = await cluster.BusiestAsync();
-        var led = (await cluster.Api.ShardsAsync()).Where(shard => shard.Leader == $"n{leader + 1}")
-            .Select(shard => shard.Id).ToArray();
+        var (leader, led) = (0, Array.Empty<int>());
+        // The node that has just returned may still report the leaders that it knew.
+        await Waiting.UntilAsync(
+            async () =>
+            {
+                leader = await cluster.BusiestAsync();
+                led = [.. (await cluster.Api.ShardsAsync()).Where(shard => shard.Leader == $"n{leader + 1}")
+                    .Select(shard => shard.Id)];
+                return led.Length > 0;
+            },
+            Patience, () => "the busiest node leads no shard");
         load.ResetGaps();
         await LoseAsync(leader);
         await load.WaitServedAsync(Patience);
