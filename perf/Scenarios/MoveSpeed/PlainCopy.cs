@@ -19,19 +19,23 @@ internal sealed record PlainCopy(long Bytes, double Seconds)
         var (bytes, number) = (0L, 0);
         var began = Stopwatch.GetTimestamp();
         foreach (var path in Directory.EnumerateFiles(from, "log.*", SearchOption.AllDirectories))
-        {
-            try
-            {
-                bytes += CopyFile(path, Path.Combine(copy, $"{number++}"), block);
-            }
-            catch (FileNotFoundException)
-            {
-                // The node has replaced the segment by a compressed one meanwhile.
-            }
-        }
+            bytes += CopyIfPresent(path, Path.Combine(copy, $"{number++}"), block);
         var seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
         Directory.Delete(copy, recursive: true);
         return new PlainCopy(bytes, seconds);
+    }
+
+    /// <summary>The node may replace a segment by a compressed one at any time.</summary>
+    private static long CopyIfPresent(string from, string to, byte[] block)
+    {
+        try
+        {
+            return CopyFile(from, to, block);
+        }
+        catch (FileNotFoundException)
+        {
+            return 0;
+        }
     }
 
     private static long CopyFile(string from, string to, byte[] block)
