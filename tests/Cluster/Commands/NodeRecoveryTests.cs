@@ -10,34 +10,31 @@ namespace ShardStore.Cluster.Tests.Commands;
 public sealed class NodeRecoveryTests
 {
     private const string Prlimit = OutsidePrograms.Prlimit;
+    private const string Strace = OutsidePrograms.Strace;
     private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(60);
 
-    [ToolFact(Prlimit)]
+    /// <summary>A limit that leaves no descriptor would stop the node as soon as it has to open a file, so only the
+    /// listeners get the error.</summary>
+    [ToolFact(Strace, Prlimit)]
     public async Task Listeners_survive_running_out_of_file_descriptors_and_clients_cannot_cause_it()
     {
-        // The runtime aborts the process if it needs a new thread while no descriptor is free, so it keeps the same.
-        string[] fixedThreads =
-        [
-            "env", "DOTNET_ThreadPool_ForceMinWorkerThreads=2", "DOTNET_ThreadPool_ForceMaxWorkerThreads=2",
-            "DOTNET_ThreadPool_ThreadsToKeepAlive=-1", "DOTNET_TieredCompilation=0",
-        ];
         await using var cluster = await LiveCluster.StartAsync(
-            new ClusterShape { Nodes = 1, Replicas = 1, Shards = 1, OfFirst = (fixedThreads, []) });
+            new ClusterShape { Nodes = 1, Replicas = 1, Shards = 1, UsesProcesses = true });
         var node = cluster.ProcessOf(0);
-        // The runtime cannot load assemblies without descriptors, so the peer path runs once beforehand.
-        await AssertPeerPortAnswersAsync(RawConnection.To(cluster.PeerPorts[0]));
-        var limit = File.ReadLines($"/proc/{node.Id}/limits")
-            .Single(line => line.StartsWith("Max open files", StringComparison.Ordinal))
-            .Split(' ', StringSplitOptions.RemoveEmptyEntries)[3];
+        await using var strace = ToolProcess.Start(
+            Strace, "-f", "-p", $"{node.Id}", "-o", "/dev/null", "-e", "trace=accept4",
+            "-e", "inject=accept4:error=EMFILE");
+        await Waiting.UntilAsync(
+            () => strace.Errors.Contains("attached", StringComparison.Ordinal), s_deadline, () => strace.Errors);
 
-        (await ToolProcess.RunAsync(Prlimit, $"--pid={node.Id}", "--nofile=3:")).Checked();
         var peer = RawConnection.To(cluster.PeerPorts[0]);
         using var client = await cluster.ConnectAsync();
         await Waiting.UntilAsync(
             () => node.Errors.Contains("Failed to accept a peer connection", StringComparison.Ordinal)
                 && node.Errors.Contains("Failed to accept a client connection", StringComparison.Ordinal),
             s_deadline, cluster.Errors);
-        (await ToolProcess.RunAsync(Prlimit, $"--pid={node.Id}", $"--nofile={limit}:")).Checked();
+        strace.Interrupt();
+        await strace.WaitAsync(s_deadline);
 
         await AssertPeerPortAnswersAsync(peer);
         Assert.Equal("+OK", client.Call("set k v"));
