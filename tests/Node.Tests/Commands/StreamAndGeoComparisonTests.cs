@@ -72,6 +72,10 @@ public sealed class StreamAndGeoComparisonTests : IAsyncLifetime
         @"(?<=(idle|radix-tree-\w+)""[,:] ):\d+|:\d{13}\b|(?<=\[""\d+-\d+"", ""[^""]*"", ):\d+"
         + @"|(?<=""(lag|entries-read)""[,:] )[^,\]}]+");
 
+    /// <summary>More than four equal registers of a HyperLogLog. Where Redis divides them depends on the order in which
+    /// they were set.</summary>
+    private static readonly Regex s_dividedRun = new(@"v:(?<rank>\d+),(?<count>\d)(?: v:\k<rank>,(?<count>\d))+");
+
     /// <summary>The fields that Redis 7.2 added.</summary>
     private static readonly Regex s_activity = new(@", ""(inactive|active-time)""[,:] :-?\d+");
 
@@ -141,9 +145,8 @@ public sealed class StreamAndGeoComparisonTests : IAsyncLifetime
         for (var round = 0; round < 20; round++)
         {
             CompareRandom(Counters, 100, Compare);
-            // The header differs, because Redis caches the count in it.
-            Compare("getrange a 16 -1");
-            Compare("getrange m 16 -1");
+            CompareBytes("a");
+            CompareBytes("m");
         }
         Assert.Equal("+dense", _ours.Call("pfdebug encoding a"));
     }
@@ -181,6 +184,13 @@ public sealed class StreamAndGeoComparisonTests : IAsyncLifetime
         }
     }
 
+    /// <summary>The header differs, because Redis caches the count in it.</summary>
+    private void CompareBytes(string counter)
+    {
+        var decode = $"pfdebug decode {counter}";
+        Compare(_theirs.Call(decode) == _ours.Call(decode) ? $"getrange {counter} 16 -1" : decode);
+    }
+
     private void Compare(string line)
     {
         var actual = s_activity.Replace(_ours.Call(line), "");
@@ -190,7 +200,11 @@ public sealed class StreamAndGeoComparisonTests : IAsyncLifetime
         if (expected != actual && Stable(expected) != Stable(actual))
             Assert.Fail($"SHARDSTORE_TEST_SEED={s_seed}: {line}\n  redis {expected}\n  ours  {actual}");
 
-        string Stable(string reply) => RedisProcess.WithShortestScores(line, s_varying.Replace(reply, "?"));
+        string Stable(string reply) => RedisProcess.WithShortestScores(
+            line, s_dividedRun.Replace(s_varying.Replace(reply, "?"), Joined));
+
+        static string Joined(Match run) =>
+            $"v:{run.Groups["rank"]},{run.Groups["count"].Captures.Sum(count => int.Parse(count.Value))}";
     }
 
     /// <summary>Since Redis 7.2, a read or claim creates its consumer even if it finds nothing.</summary>
