@@ -48,6 +48,14 @@ public sealed record ChangeDefinition(string Name)
 
     public int FirstSlotOf(int partition) => ((partition * HashSlot.Count) + Partitions - 1) / Partitions;
 
+    internal bool Concerns(int database) => Database == database || Database == AllDatabases;
+
+    internal bool Matches(ReadOnlySpan<byte> key)
+    {
+        Span<byte> pattern = stackalloc byte[Math.Min(Encoding.UTF8.GetByteCount(Match), Glob.PatternBytesMax)];
+        return Encoding.UTF8.TryGetBytes(Match, pattern, out _) && Glob.IsMatch(pattern, key);
+    }
+
     internal static ChangeDefinition Decode(ReadOnlySpan<byte> bytes)
     {
         var fields = new FieldReader(bytes);
@@ -89,6 +97,16 @@ public sealed record ChangeCatalog(long Version, IReadOnlyList<ChangeDefinition>
     public static ChangeCatalog Empty { get; } = new(0, []);
 
     public ChangeDefinition? Find(string name) => Definitions.FirstOrDefault(each => each.Name == name);
+
+    public bool Captures(int database, ReadOnlySpan<byte> key)
+    {
+        for (var i = 0; i < Definitions.Count; i++)
+        {
+            if (Definitions[i].Concerns(database) && Definitions[i].Matches(key))
+                return true;
+        }
+        return false;
+    }
 
     internal bool HasDeleted(long id) => id <= Version && Definitions.All(each => each.Id != id);
 }

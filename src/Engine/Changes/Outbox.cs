@@ -110,11 +110,8 @@ public sealed class Outbox
         return reached;
     }
 
-    internal bool Concerns(int database) =>
-        Definition.Database == database || Definition.Database == ChangeDefinition.AllDatabases;
-
     internal bool Captures(int database, int slot, ReadOnlySpan<byte> key) =>
-        Concerns(database) && Covers(slot) && Glob.IsMatch(_pattern, key);
+        Definition.Concerns(database) && Covers(slot) && Glob.IsMatch(_pattern, key);
 
     internal bool Covers(int slot)
     {

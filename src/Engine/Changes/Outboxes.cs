@@ -120,7 +120,7 @@ public sealed class Outboxes
     /// <summary>The keys of a database have changed, and nobody has listed them.</summary>
     internal void Drop(int database)
     {
-        foreach (var outbox in All.Where(outbox => outbox.Concerns(database)))
+        foreach (var outbox in All.Where(outbox => outbox.Definition.Concerns(database)))
             outbox.Drop(Entry);
     }
 

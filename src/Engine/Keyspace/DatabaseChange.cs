@@ -20,7 +20,7 @@ internal readonly record struct DatabaseChange(int Database, int Other)
     {
         var hasDeliveries = Deliveries.Follow(keys, this);
         var (outboxes, database) = (keys.Capture?.Outboxes, Database);
-        var hasOtherChanges = outboxes?.All.Any(outbox => !outbox.Concerns(database)) == true;
+        var hasOtherChanges = outboxes?.All.Any(outbox => !outbox.Definition.Concerns(database)) == true;
         if (Other != None)
             Swap(keys);
         else if (!hasDeliveries && !hasOtherChanges && keys.Store.CountOf(Database).Keys == keys.Store.KeyCount)

@@ -274,6 +274,7 @@ public sealed class MetaState
         return new ShardMap(Cluster?.Epoch ?? 0, Cluster?.ClusterId ?? "", [.. nodes], [.. shards], previous)
         {
             Retired = Reshards.Retired,
+            Changes = Cluster?.Changes ?? ChangeCatalog.Empty,
             // A node can lead a shard before it has learned of any registration.
             Level = Nodes.Values.Min(node => (int?)node.Level) ?? Math.Max(CommandLevel.Automatic, FinalizedLevel),
         };

@@ -124,6 +124,7 @@ public sealed class RoutingPublisher : IClusterView
             {
                 Retired = replicated.Retired,
                 Level = replicated.Level,
+                Changes = replicated.Changes,
             };
         }
 

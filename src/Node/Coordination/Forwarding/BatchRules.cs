@@ -35,26 +35,24 @@ internal sealed class BatchRules(ContendedSlots contended)
     ];
 
     private readonly HashSet<int> _readSlots = [];
+    private bool _isCaptured;
 
     /// <summary>Whether a command may hand work to another client.</summary>
     public static bool HandsOver(CommandSpec command) => s_handOvers.Contains(command.Name);
 
     /// <summary>Returns how many requests, from the first on, should run as one transaction across shards, or 0. Such a
     /// transaction keeps any order, so it also replaces a long series of batches that would wait for each other.
+    /// A change stream would get only the last of its writes to a key, so those that it captures are left out.
     /// </summary>
-    public int CountTransaction(ReadOnlySpan<ClientRequest> waiting, PipelineOrder order)
+    public int CountTransaction(ReadOnlySpan<ClientRequest> waiting, PipelineOrder order, ChangeCatalog changes)
     {
         var (count, bytes) = (0, 0L);
         while (count < Math.Min(waiting.Length, TransactionRequestsMax) && MayJoin(waiting[count])
             && (bytes += waiting[count].PayloadBytes) <= TransactionBytesMax)
             count++;
-        var (batches, at) = (0, 0);
-        for (; at < count && batches <= BatchesPerTransaction; batches++)
-        {
-            batches += waiting[at].Forwarding.IsCrossShard ? BatchesPerTransaction - 1 : 0;
-            at += waiting[at].Forwarding.IsCrossShard ? 1 : CountOrdered(waiting[at..count], order);
-        }
-        return batches > BatchesPerTransaction ? count : waiting[0].Forwarding.IsCrossShard ? 1 : 0;
+        return NeedsManyBatches(waiting[..count], order)
+            && NeedsManyBatches(waiting[..(count = CountUncaptured(waiting[..count], changes))], order)
+            ? count : waiting[0].Forwarding.IsCrossShard ? 1 : 0;
     }
 
     /// <summary>Returns how many requests may be sent to their shards. A write is not in the same batch as an earlier
@@ -125,6 +123,33 @@ internal sealed class BatchRules(ContendedSlots contended)
             // A script that turns out to need other shards runs again, and later writes there must not be earlier.
             if (staysAlone || next.Script?.Reach == ScriptReach.Unknown)
                 exclusive = shard;
+        }
+        return waiting.Length;
+    }
+
+    private bool NeedsManyBatches(ReadOnlySpan<ClientRequest> waiting, PipelineOrder order)
+    {
+        var (batches, at) = (0, 0);
+        for (; at < waiting.Length && batches <= BatchesPerTransaction; batches++)
+        {
+            batches += waiting[at].Forwarding.IsCrossShard ? BatchesPerTransaction - 1 : 0;
+            at += waiting[at].Forwarding.IsCrossShard ? 1 : CountOrdered(waiting[at..], order);
+        }
+        return batches > BatchesPerTransaction;
+    }
+
+    /// <summary>Counts the requests up to the first write within one shard that a change stream captures.</summary>
+    private int CountUncaptured(ReadOnlySpan<ClientRequest> waiting, ChangeCatalog changes)
+    {
+        _isCaptured = false;
+        for (var count = 0; count < waiting.Length && changes.Definitions.Count > 0; count++)
+        {
+            if (waiting[count] is not { IsWrite: true, Forwarding.IsCrossShard: false } write)
+                continue;
+            ShardCommands.VisitKeys(write.Spec, write.Arguments.List, (Rules: this, changes, write.Database),
+                static (state, _, key) => state.Rules._isCaptured |= state.changes.Captures(state.Database, key));
+            if (_isCaptured)
+                return count;
         }
         return waiting.Length;
     }

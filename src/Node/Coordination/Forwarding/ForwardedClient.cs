@@ -169,7 +169,7 @@ public sealed class ForwardedClient : IReadWaiter
         (_isRetry, _isReassigned, _progressMicros) = (false, false, Loop.NowMicros);
         var queued = CollectionsMarshal.AsSpan(_queued);
         var (rules, order) = (_forwarder.Rules, Order);
-        var together = rules.CountTransaction(queued, order);
+        var together = rules.CountTransaction(queued, order, _forwarder.Map.Changes);
         foreach (var request in queued[..(together > 0 ? together : rules.CountBatch(queued, order))])
             _batch.Add(new Attempt(request));
         _queued.RemoveRange(0, _startedCount = _batch.Count);

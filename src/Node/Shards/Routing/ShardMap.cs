@@ -89,6 +89,8 @@ public sealed class ShardMap
     /// <summary>Which commands every node may find in a log.</summary>
     public int Level { get; init; }
 
+    public ChangeCatalog Changes { get; init; } = ChangeCatalog.Empty;
+
     /// <summary>Sorted by number.</summary>
     public ImmutableArray<NodeEntry> Nodes { get; }
 
@@ -98,6 +100,7 @@ public sealed class ShardMap
     {
         Retired = Retired,
         Level = Level,
+        Changes = Changes,
     };
 
     /// <summary>Sorted by first slot.</summary>

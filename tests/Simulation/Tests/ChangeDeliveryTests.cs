@@ -4,8 +4,34 @@ using Xunit;
 
 namespace ShardStore.Simulation.Tests;
 
-public sealed class ChangeOverflowTests
+public sealed class ChangeDeliveryTests
 {
+    /// <summary>Each push waits for the writes before it, so one transaction would be the faster way to run these.
+    /// </summary>
+    [Fact]
+    public void Each_write_of_a_pipeline_that_alternates_between_shards_has_its_own_entry()
+    {
+        var calm = new CalmCluster();
+        var (node, key) = (calm.Cluster.Node(1), $"counted-{calm.World.Seed}-0");
+        var queue = Enumerable.Range(0, 99).Select(i => $"q{i}").First(each => node.ShardOf(each) != node.ShardOf(key));
+        var plan = new ChangePlan(calm.Cluster) { Definition = new("c") { Match = "counted-*", HasValues = true } };
+        plan.Start();
+        calm.WaitUntil(() => plan.IsCapturing);
+        plan.Stopping = true;
+        calm.Run(1_000_000);
+
+        var connection = new ClientConnection(node, isStandalone: true);
+        for (var i = 0; i < 20; i++)
+        {
+            connection.Send(i % 2 == 0 ? ["INCR", key] : ["RPUSH", queue, "job"],
+                reply => Assert.False(reply!.Value.IsError, $"{reply}"));
+        }
+        calm.WaitUntil(() => connection.IsIdle);
+
+        plan.Check();
+        Assert.InRange(calm.World.Counters["changes: increments checked"], 10, long.MaxValue);
+    }
+
     [Fact]
     public void Other_shards_accept_all_writes_while_the_stream_has_no_majority_and_a_resync_follows()
     {
