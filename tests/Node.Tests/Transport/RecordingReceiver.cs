@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using ShardStore.Node.Network.Transport;
 using Xunit;
 
@@ -19,6 +20,9 @@ internal sealed class RecordingReceiver : IPeerReceiver
     /// <summary>Held by a test to play a receiver that does not get on.</summary>
     public ManualResetEventSlim Gate { get; } = new(true);
 
+    /// <summary>The least time that each bulk chunk takes, as on a slow link.</summary>
+    public TimeSpan BulkDuration { get; set; }
+
     public void OnMessages(int fromNode, ReadOnlySpan<GroupMessage> messages)
     {
         Gate.Wait();
@@ -36,6 +40,8 @@ internal sealed class RecordingReceiver : IPeerReceiver
     public void OnBulk(int fromNode, ulong channel, ReadOnlySpan<byte> bytes)
     {
         Gate.Wait();
+        var start = Stopwatch.GetTimestamp();
+        SpinWait.SpinUntil(() => Stopwatch.GetElapsedTime(start) >= BulkDuration);
         BulkHash = Hash(BulkHash, bytes) + channel;
         Interlocked.Add(ref _bulkBytes, bytes.Length);
         _changed.Release();

@@ -88,6 +88,8 @@ public sealed class TcpPeerTransportTests(ITestOutputHelper output)
         await using var first = new TestPeer(1);
         await using var second = new TestPeer(2);
         await TestPeer.Connect(first, second);
+        // Bandwidth is measured only while the link is what the sender waits for.
+        second.Receiver.BulkDuration = TimeSpan.FromMilliseconds(1);
         var chunk = new byte[256 * 1024];
         var hash = 0UL;
         for (var sent = 0; sent < 400; sent++)
