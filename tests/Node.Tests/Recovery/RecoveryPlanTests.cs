@@ -47,6 +47,19 @@ public sealed class RecoveryPlanTests
         Assert.Equal(4, _cluster.State.Nodes.Count);
     }
 
+    [Fact]
+    public void A_retired_replica_continues_a_shard_that_has_no_other_if_the_metadata_is_forced()
+    {
+        var retired = BootstrapLayout.ReplicaIdOf(1, node: 4).Value;
+        var plan = Plan("n2,n3", replica => replica.State is { Node: 4, Shard: 3 }
+            ? replica with { State = replica.State with { Shard = 1, Replica = retired } }
+            : replica with { IsClosed = replica.State.Shard == 1 });
+
+        Assert.Equal((new SoleReplica(1, retired, Node: 4), false), (plan.Shards[0].Replica, plan.Shards[0].IsEmpty));
+        Assert.True(_cluster.Apply(plan.Command).Ok);
+        Assert.Equal(retired, Assert.Single(_cluster.State.Shards[1].Replicas).ReplicaId);
+    }
+
     [Theory]
     [InlineData(ReshardStage.Copying, false, ReshardStage.Failed)]
     [InlineData(ReshardStage.Copying, true, ReshardStage.Sealing)]

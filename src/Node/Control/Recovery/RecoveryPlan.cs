@@ -53,7 +53,7 @@ internal sealed class RecoveryPlan
         foreach (var shard in Layout.Shards.Where(shard => reshard?.Shards.Contains(shard.Id) != true))
         {
             if (!HasMajority(shard.Id))
-                Add(shard.Range(), Newest(OnRecord(shard.Id).Where(replica => !replica.IsClosed)));
+                Add(shard.Range(), BestOf(shard.Id));
         }
         var named = _replicas.SelectMany(all => all).SelectMany(replica => replica.NamedShards ?? []);
         UnknownShards = [.. named.Except(Layout.Shards.Select(shard => shard.Id)).Except(Layout.Retired ?? []).Order()];
@@ -125,6 +125,11 @@ internal sealed class RecoveryPlan
             ? _replicas[shard].Where(replica => record.Replicas.Any(each => each.ReplicaId == replica.State.Replica))
             : _replicas[shard];
 
+    /// <summary>While the metadata has no majority, no node learns that its replica is retired, so such a replica can
+    /// save a shard that has no other.</summary>
+    private SurvivingReplica? BestOf(int shard) => Newest(OnRecord(shard).Where(replica => !replica.IsClosed))
+        ?? (Metadata is null ? null : Newest(_replicas[shard].Where(replica => !replica.IsClosed)));
+
     private SurvivingReplica? ContinuingOf(int shard) => _shards.Find(forced => forced.Range.Id == shard) is { } sole
         ? _replicas[shard].FirstOrDefault(replica => replica.State.Replica == sole.Replica.Replica)
         : Newest(_replicas[shard]);
@@ -167,7 +172,7 @@ internal sealed class RecoveryPlan
             .MaxBy(held => held.Values.Sum(replica => (long)replica.State.Last));
         foreach (var parent in reshard.Parents)
         {
-            Add(parent, chosen?[parent.Id] ?? Newest(OnRecord(parent.Id).Where(replica => !replica.IsClosed)));
+            Add(parent, chosen?[parent.Id] ?? BestOf(parent.Id));
             _shards[^1] = _shards[^1] with { IsParent = chosen is not null };
         }
         if (chosen is null)
