@@ -27,6 +27,13 @@ public sealed class RegressionSeedTests
     }
 
     [Fact]
+    public void A_leader_that_has_committed_nothing_stops_waiting_for_a_checkpoint_to_send()
+    {
+        var run = Simulator.Run(new RunPlan(820339) { WithJobs = true });
+        Assert.True(run.Failure is null, run.Report);
+    }
+
+    [Fact]
     public void The_only_intact_replica_keeps_leading_until_it_has_repaired_the_others()
     {
         var run = Simulator.Run(new RunPlan(10212472) { WithReshards = true });

@@ -61,10 +61,14 @@ public sealed class SnapshotSender(ReplicaHost host, ReplicaGroup group, Snapsho
     /// <summary>About how much of <see cref="TotalBytes"/> the receiver has.</summary>
     public long AcknowledgedBytes => TotalBytes * _acknowledged / Math.Max(1, ChunkCount);
 
+    /// <summary>No checkpoint can be taken before an entry is committed. That may need this very follower, which gets
+    /// no entries until the transfer has ended.</summary>
+    private bool AwaitsCommit => !IsRepair && group.Raft.AppliedIndex < AtLeast;
+
     /// <summary>True when the transfer should end unfinished: silence, or its leader no longer wants it.</summary>
     public bool IsOver(long nowMicros) => group.Stopped || nowMicros - _heardMicros > SilenceMicrosMax
         || (OrderedBy is null
-            ? !group.Raft.TryGetProgress(key.To, out _)
+            ? !group.Raft.TryGetProgress(key.To, out _) || (AwaitsCommit && nowMicros - _beganMicros > ReofferMicros)
             : nowMicros - OrderedMicros > DelegatedCopy.OrderValidMicros(host) || !host.Damage.IsSound(group));
 
     public CopyReport Report(CopyState state) =>
