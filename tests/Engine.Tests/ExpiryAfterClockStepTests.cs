@@ -21,6 +21,23 @@ public sealed class ExpiryAfterClockStepTests
         Assert.True(_shard.AreEqual);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(300)]
+    public void No_key_expires_early_when_a_clock_that_was_behind_is_corrected(long stillBehindMs)
+    {
+        var monotonicMs = 0L;
+        _shard.Leader.MonotonicMs = () => monotonicMs;
+        _shard.Write("set lock mine px 3000");
+        _shard.NowMs -= 50 * Hour;
+        Assert.Equal(":3000", _shard.Read("pttl lock"));
+
+        (_shard.NowMs, monotonicMs) = (_shard.NowMs + (50 * Hour) + 80 - stillBehindMs, 80);
+        _shard.Write("set other 1");
+
+        Assert.Equal(stillBehindMs == 0 ? ":2920" : ":2930", _shard.Read("pttl lock"));
+    }
+
     [Fact]
     public void Time_never_runs_back_and_is_right_again_after_a_while()
     {

@@ -76,6 +76,9 @@ public sealed class ShardStateMachine
     /// <inheritdoc cref="BoundedSteps.Pages"/>
     public PageCache? Pages { get => _steps.Pages; set => _steps.Pages = value; }
 
+    /// <summary>A clock that never jumps. Only <see cref="TimeAt"/> reads it.</summary>
+    public Func<long>? MonotonicMs { get; set; }
+
     /// <summary>Highest leader time applied; part of every checkpoint. Unit: Unix milliseconds.</summary>
     public long ClockMs { get; private set; }
 
@@ -83,7 +86,7 @@ public sealed class ShardStateMachine
     public long AheadMs => _time.AheadMs;
 
     /// <summary>The shard's time on its leader, whose clock shows <paramref name="nowMs"/>.</summary>
-    public long TimeAt(long nowMs) => _time.At(nowMs, ClockMs);
+    public long TimeAt(long nowMs) => _time.At(nowMs, ClockMs, MonotonicMs);
 
     /// <summary>Executes a read into its reply. See <see cref="CommandExecutor.Read"/> for the result, which is also
     /// false if the read takes too long for an event loop.</summary>
@@ -353,34 +356,5 @@ public sealed class ShardStateMachine
         public bool TakesLong => false;
 
         public void Run(ShardContext context) => CommandExecutor.Read(read, context, timeMs, timeMs);
-    }
-}
-
-/// <summary>The time that a leader puts into its entries: never before what the log has reached. Where the log is
-/// ahead, because clocks were wrong, time runs on from there, a little slower until the clocks have caught up. If it
-/// stood still, no key would expire.</summary>
-internal sealed class EntryTime
-{
-    /// <summary>What an hour ahead takes as many hours to make good.</summary>
-    private const int Slowness = 8;
-
-    private long _sinceMs;
-    private long _aheadThenMs;
-
-    /// <summary>By how much the last time was ahead of the clock.</summary>
-    public long AheadMs { get; private set; }
-
-    /// <param name="nowMs">The clock.</param>
-    /// <param name="reachedMs">The highest time in the log.</param>
-    public long At(long nowMs, long reachedMs)
-    {
-        var ahead = _aheadThenMs - ((nowMs - _sinceMs) / Slowness);
-        if (nowMs < _sinceMs || reachedMs - nowMs > ahead)
-        {
-            ahead = Math.Max(0, reachedMs - nowMs);
-            (_sinceMs, _aheadThenMs) = (nowMs, ahead);
-        }
-        AheadMs = Math.Max(0, ahead);
-        return nowMs + AheadMs;
     }
 }

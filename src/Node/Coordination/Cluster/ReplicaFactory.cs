@@ -91,6 +91,7 @@ public sealed class ReplicaFactory(ReplicaHost host)
         {
             Holds = host.Reads.Holds,
             Pages = host.Reads.PagesOf(host.Options.Loop),
+            MonotonicMs = () => host.Clock.MonotonicMicros / 1000,
         };
 
     private ReplicaGroup Attach(

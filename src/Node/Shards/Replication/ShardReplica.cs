@@ -42,6 +42,9 @@ public sealed class ShardReplica : IGroupMachine
     /// <inheritdoc cref="ShardStateMachine.Pages"/>
     public PageCache? Pages { get; init => Commands.Pages = field = value; }
 
+    /// <inheritdoc cref="ShardStateMachine.MonotonicMs"/>
+    public Func<long>? MonotonicMs { get; init => Commands.MonotonicMs = field = value; }
+
     public ShardMeter Meter { get; }
     public long ClockMs => Commands.ClockMs;
     public long AheadMs => Commands.AheadMs;
@@ -115,6 +118,7 @@ public sealed class ShardReplica : IGroupMachine
             Events = _events,
             Holds = Holds,
             Pages = Pages,
+            MonotonicMs = MonotonicMs,
         };
 
     private void Remember(ulong index)
