@@ -18,10 +18,6 @@ internal static class Provenance
         $"{Processor()}, {Environment.ProcessorCount} cores, {RuntimeInformation.OSDescription}, "
         + RuntimeInformation.FrameworkDescription;
 
-    /// <summary>The load averages of the machine.</summary>
-    public static string Load =>
-        File.Exists("/proc/loadavg") ? string.Join(' ', File.ReadAllText("/proc/loadavg").Split(' ')[..3]) : "";
-
     public static string ResultsFile(string name) =>
         Path.Combine(Directory.CreateDirectory(Path.Combine(Root, "perf", "results")).FullName, name + ".ndjson");
 
