@@ -96,12 +96,19 @@ internal static class LargeWritesBenchmark
             foreach (var node in Enumerable.Range(1, Nodes).Select(hop => (hop % Nodes) + 1))
                 await new LeaderLayout(run.Api, shard => $"n{(shard == Shards ? node : shard)}").ReachAsync();
         }
-        var (reading, writing) = (await CoresAsync(writes: false), await CoresAsync(writes: true));
-        return TrialRate * JobShare * Cores / Math.Max(0.01, (writing - reading) / Shards);
+        // A write costs less among many, so the second round measures near the rate that the first has found.
+        var rate = TrialRate;
+        for (var round = 0; round < 2; round++)
+        {
+            var (reading, writing) = (await CoresAsync(writes: false), await CoresAsync(writes: true));
+            rate *= JobShare * Cores / Math.Max(0.01, (writing - reading) / Shards);
+        }
+        run.Say($"a job writes {rate:0} values per second");
+        return rate;
 
         async Task<double> CoresAsync(bool writes)
         {
-            await using var load = Start(run, TrialRate, (_, _) => writes);
+            await using var load = Start(run, rate, (_, _) => writes);
             var before = run.Cluster.CpuSeconds.Sum();
             var window = await load.MeasureAsync(run, 6);
             return (run.Cluster.CpuSeconds.Sum() - before) / window.Seconds;
