@@ -10,6 +10,9 @@ internal sealed class BenchWorker : IBenchCommands
     /// <summary>Most keys drawn to find one of the worker's own node.</summary>
     private const int DrawsMax = 10_000;
 
+    /// <summary>A node may lead none of a few keys. Searching for each request would then limit the load.</summary>
+    private const double SearchPauseSeconds = 0.1;
+
     private readonly BenchRun _run;
     private readonly int _number;
     private readonly Random _random;
@@ -18,6 +21,7 @@ internal sealed class BenchWorker : IBenchCommands
     private readonly NodeAddress? _node;
     private readonly RequestTimes _times;
     private double _nextDueS;
+    private double _nextSearchS;
 
     internal BenchWorker(BenchRun run, int number)
     {
@@ -140,12 +144,15 @@ internal sealed class BenchWorker : IBenchCommands
     private long NextKey(double elapsedS)
     {
         var key = _run.Keys.NextKey(_random, elapsedS);
-        for (var draws = 1; _node is { } node && draws < DrawsMax; draws++)
+        if (_node is not { } node || elapsedS < _nextSearchS)
+            return key;
+        for (var draws = 1; draws < DrawsMax; draws++)
         {
             if (_run.Topology.OwnerOf(SlotOf(key)) == node)
-                break;
+                return key;
             key = _run.Keys.NextKey(_random, elapsedS);
         }
+        _nextSearchS = elapsedS + SearchPauseSeconds;
         return key;
     }
 
