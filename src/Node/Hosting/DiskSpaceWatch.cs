@@ -5,8 +5,8 @@ using ShardStore.Node.Shards.Replication;
 
 namespace ShardStore.Node.Hosting;
 
-/// <summary>Looks at the free space of the data directory's file system ten times a second: often enough that what a
-/// fast disk can write in between fits into the reserve many times.</summary>
+/// <summary>Measures the free space of the data directory's file system ten times a second, and whenever a writer asks
+/// for it.</summary>
 public sealed class DiskSpaceWatch : IDiskSpace, IDisposable
 {
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(100);

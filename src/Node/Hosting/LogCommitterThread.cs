@@ -24,6 +24,10 @@ public sealed class LogCommitterThread : ILogCommitter, IDisposable
     /// <summary>Batches that come to more are not held up for each other. Unit: bytes.</summary>
     private const long TogetherBytesMax = 8 << 20;
 
+    /// <summary>The free space is measured after this much was written, because a fast disk can use up the reserve
+    /// between two measurements of a timer. Unit: bytes.</summary>
+    private const long MeasuredBytes = 4 << 20;
+
     private readonly AppendLog _log;
     private readonly LogCommitterWorld _world;
     private readonly Action<Exception> _onFatal;
@@ -42,6 +46,7 @@ public sealed class LogCommitterThread : ILogCommitter, IDisposable
     private bool _isSaid;
     private long _committingSince;
     private long _cpuReadMs;
+    private long _measuredAtBytes;
 
     public LogCommitterThread(AppendLog log, LogCommitterWorld world, string nodeName, Action<Exception> onFatal)
     {
@@ -88,6 +93,7 @@ public sealed class LogCommitterThread : ILogCommitter, IDisposable
                     Sleep(_waiting.Count == 0 ? Timeout.Infinite : RoomPauseMs);
                 else if (TryCommit())
                     TellLoops();
+                MeasureSpaceIfDue();
             }
         }
         catch (Exception failure)
@@ -164,6 +170,14 @@ public sealed class LogCommitterThread : ILogCommitter, IDisposable
             done();
         }
         _waiting.RemoveRange(left, _waiting.Count - left);
+    }
+
+    private void MeasureSpaceIfDue()
+    {
+        if (_log.Counters.BytesWritten - _measuredAtBytes < MeasuredBytes)
+            return;
+        _measuredAtBytes = _log.Counters.BytesWritten;
+        _world.Space.Refresh();
     }
 
     private void SayThatItWaits(string reason)

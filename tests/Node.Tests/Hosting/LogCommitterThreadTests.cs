@@ -75,6 +75,17 @@ public sealed class LogCommitterThreadTests : IDisposable
         Assert.True(isLargeDone.Wait(Patience));
     }
 
+    [Fact]
+    public void The_free_space_is_measured_after_every_few_megabytes_of_entries()
+    {
+        CommitInTurn(stream: 1, count: 100);
+        Assert.False(_disk.Measured.IsSet);
+        var large = new LogBatch();
+        large.Append(2, 1, 1, 1, new byte[4 << 20]);
+        _committer.Begin(large, () => { });
+        Assert.True(_disk.Measured.Wait(Patience));
+    }
+
     private void CommitInTurn(ulong stream, ulong count)
     {
         using var isDone = new AutoResetEvent(false);
@@ -103,9 +114,10 @@ public sealed class LogCommitterThreadTests : IDisposable
             set => Volatile.Write(ref _entryBytesMax, value);
         }
 
+        public ManualResetEventSlim Measured { get; } = new();
         public bool IsLow => false;
         public string Refusal => "full";
         public bool HasRoomFor(long bytes) => true;
-        public void Refresh() => throw new NotSupportedException();
+        public void Refresh() => Measured.Set();
     }
 }

@@ -183,7 +183,12 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
 
     // A checkpoint that runs out of space in the middle ends the store, and with it the node.
     internal bool HasRoom => host.Space.HasRoomFor(
-        (2 * Math.Max(_bytesSince, group.Machine.Store.Maintenance?.UncheckpointedBytes ?? 0)) + LowSpaceBytes);
+        (2 * (group.Machine.Store.Maintenance?.UncheckpointedBytes ?? _bytesSince)) + LowSpaceBytes);
+
+    /// <summary>What the node's groups have yet to write could reach into the reserve. If they waited for that, their
+    /// checkpoints might no longer fit, and then nothing would free the log.</summary>
+    private bool IsSpaceScarce => host.Space.IsLow || !host.Space.HasRoomFor(
+        host.Options.DiskReserveBytes + (2 * Math.Max(host.Replay.PendingBytes, PendingBytes)));
 
     /// <summary>Compaction changes the store's files without any entry.</summary>
     private bool HasChanged => Applied > _checkpointed || (Applied == _checkpointed && _storeBytes > 0);
@@ -196,8 +201,7 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
     private bool IsDue(long nowMicros)
     {
         var bytes = PendingBytes;
-        var bytesMax = host.Options.CheckpointBytes;
-        if (bytes >= (host.Space.IsLow ? Math.Min(LowSpaceBytes, bytesMax) : bytesMax)
+        if (bytes >= host.Options.CheckpointBytes || (bytes >= LowSpaceBytes && IsSpaceScarce)
             || _entriesSince >= host.Options.CheckpointEntries || host.Replay.IsExceededBy(bytes))
             return true;
         return bytes >= host.Replay.RestingBytes

@@ -12,7 +12,7 @@ public interface IDiskSpace
     /// small ones go on, deletes and a new leader's first among them; where nothing is, none. Unit: bytes.</summary>
     long EntryBytesMax { get; }
 
-    /// <summary>Measures the disk now, for a writer that cannot survive a failed write.</summary>
+    /// <summary>Measures the disk now, for a writer that is fast or cannot survive a failed write.</summary>
     void Refresh();
 
     /// <summary>What a client is told whose write is refused.</summary>

@@ -13,6 +13,9 @@ public sealed class ReplayBudget(ReplicaHostOptions options)
     private long _pendingBytes;
     private int _groups;
 
+    /// <summary>The sum over all groups.</summary>
+    public long PendingBytes => Volatile.Read(ref _pendingBytes);
+
     /// <summary>A group with less pending than this is checkpointed only if the node is over its limit.</summary>
     public long RestingBytes => Math.Max(SmallestBytes, options.CheckpointBytes / 2 / Groups);
 
@@ -32,7 +35,7 @@ public sealed class ReplayBudget(ReplicaHostOptions options)
     /// <summary>The node is over its limit, and this group has at least the average amount pending.</summary>
     public bool IsExceededBy(long pendingBytes)
     {
-        var total = Volatile.Read(ref _pendingBytes);
+        var total = PendingBytes;
         return total > NodeFactor * options.CheckpointBytes && pendingBytes >= total / Groups;
     }
 }
