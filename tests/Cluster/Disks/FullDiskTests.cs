@@ -16,7 +16,6 @@ public sealed class FullDiskTests(ITestOutputHelper output)
     {
         Nodes = 1,
         Replicas = 1,
-        Shards = Shards,
         More = ["--disk-reserve-mb", "128"],
     };
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -28,9 +27,10 @@ public sealed class FullDiskTests(ITestOutputHelper output)
         await using var cluster = await StartAsync(sizeMb: 420);
         var disk = cluster.Disk;
         await using var client = await ConnectAsync(cluster.Process);
-        var keys = CheckedLoad.KeysOf(0, Shards, "full-", 4_000).Select(key => new KeyLedger(key, 100_000)).ToArray();
+        var keys = KeysToFillWith();
         var refused = await WriteUntilRefusedAsync(client, keys);
         var freeAtRefusal = disk.FreeBytes;
+        await FillUntilShownAsync(cluster.Process, client, keys);
         Assert.Contains("MISCONF ", refused.Message, StringComparison.Ordinal);
         Assert.Contains(disk.Path, refused.Message, StringComparison.Ordinal);
         Assert.Contains("bytes free", refused.Message, StringComparison.Ordinal);
@@ -38,7 +38,6 @@ public sealed class FullDiskTests(ITestOutputHelper output)
         var written = keys.Where(key => key.Acknowledged > 0).ToArray();
         Safety.Equal([], await WrongAsync(client, written), "keys read back while the disk is full");
         (await client.DeleteAsync(written[0].Key)).EnsureDone();
-        await WaitShownAsync(cluster.Process);
         await disk.ResizeAsync(sizeMb: 900);
         var more = new KeyLedger("full-after", 100);
         await Waiting.UntilAsync(
@@ -54,6 +53,21 @@ public sealed class FullDiskTests(ITestOutputHelper output)
         Safety.Equal([], wrong, "keys read back after kill -9");
         Assert.True(written.Length > 300, $"{written.Length} writes before the refusal");
         Assert.True(freeAtRefusal > (ReserveMb / 4) << 20, $"{freeAtRefusal} bytes were left at the refusal");
+    }
+
+    [RootFact]
+    public async Task Flushing_frees_a_disk_that_one_shard_has_filled()
+    {
+        await using var cluster = await StartAsync(sizeMb: 420, shards: 1);
+        await using var client = await ConnectAsync(cluster.Process);
+        await FillUntilShownAsync(cluster.Process, client, KeysToFillWith());
+
+        using var connection = await cluster.Process.ConnectAsync();
+        Assert.Equal("+OK", connection.Call("FLUSHALL"));
+
+        await Waiting.UntilAsync(
+            async () => cluster.Disk.FreeBytes > (2 * ReserveMb) << 20 && (await client.SetAsync("a", "b")).IsDone,
+            Patience, () => $"{cluster.Disk.FreeBytes} bytes are free");
     }
 
     [RootFact]
@@ -106,21 +120,30 @@ public sealed class FullDiskTests(ITestOutputHelper output)
         return survived;
     }
 
-    private static async Task<DiskCluster> StartAsync(int sizeMb)
+    private static async Task<DiskCluster> StartAsync(int sizeMb, int shards = Shards)
     {
         SmallDisk? disk = null;
         var cluster = await LiveCluster.StartAsync(
-            Shape, async made => disk = made.Own(await SmallDisk.MountAsync(made.DirOf(0), sizeMb)));
+            Shape with { Shards = shards },
+            async made => disk = made.Own(await SmallDisk.MountAsync(made.DirOf(0), sizeMb)));
         return new DiskCluster(cluster, disk!);
     }
 
-    /// <summary>The fill is part of the node's utilization, and an alert.</summary>
-    private static async Task WaitShownAsync(LiveCluster cluster)
+    private static KeyLedger[] KeysToFillWith() =>
+        [.. CheckedLoad.KeysOf(0, Shards, "full-", 8_000).Select(key => new KeyLedger(key, 100_000))];
+
+    /// <summary>The fill is part of the node's utilization, and an alert. Checkpoints and compression free space after
+    /// a refusal, so the disk stays full only if the writes continue.</summary>
+    private static async Task FillUntilShownAsync(LiveCluster cluster, ShardStoreClient client, KeyLedger[] keys)
     {
         using var api = new AdminApi(cluster.AdminPorts);
         await Waiting.UntilAsync(
-            async () => (await api.NodesAsync()).Single().Utilization is { IsDiskLow: true, DiskShare: > 0.5 and < 1 }
-                && (await api.AlertsAsync()).Any(alert => alert.Kind == "diskFull"),
+            async () =>
+            {
+                await WriteUntilRefusedAsync(client, keys);
+                return (await api.NodesAsync()).Single().Utilization is { IsDiskLow: true, DiskShare: > 0.5 and < 1 }
+                    && (await api.AlertsAsync()).Any(alert => alert.Kind == "diskFull");
+            },
             Patience, () => "utilization and alerts say nothing of the disk");
     }
 
@@ -129,7 +152,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
 
     private static async Task<ClientException> WriteUntilRefusedAsync(ShardStoreClient client, KeyLedger[] keys)
     {
-        foreach (var key in keys)
+        foreach (var key in keys.Where(key => key.Acknowledged == 0))
         {
             var result = await client.SetAsync(key.Key, key.NextValue());
             if (!result.IsDone)
