@@ -24,6 +24,12 @@ internal sealed record Preset(string Name, string Options, params IReadOnlyList<
         {
             Trace = "servers_azure2017_cpu_64.csv",
         },
+        new("balancing-20", "--compare --nodes 5 --shards 20 --capacity-cores 0.3 --seed 10 --rounds 3",
+            "Seconds over capacity", "Late %", "p99 ms", "Moves", "Cores")
+        {
+            Trace = "servers_azure2017_cpu_64.csv",
+            IsInReadme = false,
+        },
         new("failover", "--failover all --trials 10") { IsInReadme = false },
     ];
 
