@@ -83,6 +83,11 @@ public sealed class SimulatedNode
     /// <summary>Each of them adds the seams of a job to a process that starts.</summary>
     public List<Func<NodeFounding, NodeFounding>> Equipment { get; } = [];
 
+    /// <summary>Changes the settings of a process that starts.</summary>
+    public Func<ReplicaHostOptions, ReplicaHostOptions> Configure { get; set; } = options => options;
+
+    public IDiskSpace Space { get; set; } = AmpleSpace.Instance;
+
     /// <summary>Works on the log and the stores before the process uses them.</summary>
     public Action<AppendLog, IStoreEngine>? BeforeStart { get; set; }
 
@@ -313,6 +318,7 @@ public sealed class SimulatedNode
             new SimulatedBackground(_world, this, loop))
         {
             Post = loop.Tell,
+            Space = Space,
             Reads = reads,
             Events = live.Events,
             Memory = live.Memory,
@@ -320,7 +326,7 @@ public sealed class SimulatedNode
         });
         var seed = (ulong)_world.Random.NextInt64();
         var founding = Equipment.Aggregate(Founding(), (known, equip) => equip(known));
-        Core = new NodeCore(_shape.OptionsOf(Number, seed), [.. seams], founding);
+        Core = new NodeCore(Configure(_shape.OptionsOf(Number, seed)), [.. seams], founding);
         foreach (var host in Core.Hosts.All)
             _loops[host.Options.Loop].Host = host;
         Server = new ClientFront(Core, NullLogger.Instance).Create(ServerOptions(live), new AccessOptions());
