@@ -2,5 +2,5 @@ apiVersion: v2
 name: shardstore
 description: A replicated key-value store for Redis clients that balances and sizes itself from forecasts.
 type: application
-version: 1.5.0
-appVersion: 1.5.0
+version: 1.6.0
+appVersion: 1.6.0

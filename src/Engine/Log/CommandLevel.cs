@@ -7,7 +7,7 @@ namespace ShardStore.Engine;
 public static class CommandLevel
 {
     /// <summary>The highest level that this release supports.</summary>
-    public const int Current = Release15;
+    public const int Current = Release16;
 
     /// <summary>The highest level that a node may report. Release 1.2.0 takes the lowest reported level as the
     /// cluster's, and cannot wait for a finalization.</summary>
@@ -27,6 +27,8 @@ public static class CommandLevel
 
     public const int Release15 = 6;
 
+    public const int Release16 = 7;
+
     /// <summary>The first release that supports a level.</summary>
     public static string ReleaseOf(int level) => level switch
     {
@@ -36,6 +38,7 @@ public static class CommandLevel
         Release13 => "1.3.0",
         Release14 => "1.4.0",
         Release15 => "1.5.0",
+        Release16 => "1.6.0",
         _ => throw new ArgumentOutOfRangeException(nameof(level), level, "This release does not know the level."),
     };
 

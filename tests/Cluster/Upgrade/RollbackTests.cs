@@ -13,7 +13,7 @@ namespace ShardStore.Cluster.Tests.Upgrade;
 [Trait("Category", Categories.Processes)]
 public sealed class RollbackTests(ITestOutputHelper output)
 {
-    private const string Finalized = "The upgrade to 1.5.0 is finalized";
+    private const string Finalized = "The upgrade to 1.6.0 is finalized";
 
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(120);
 
@@ -22,6 +22,7 @@ public sealed class RollbackTests(ITestOutputHelper output)
     [InlineData("1.2.0", "dotnext")]
     [InlineData("1.3.0", "dotnext")]
     [InlineData("1.4.0", "dotnext")]
+    [InlineData("1.5.0", "dotnext")]
     public async Task A_cluster_is_upgraded_rolled_back_upgraded_and_finalized_under_load(
         string release, string controlPlane)
     {
@@ -91,6 +92,7 @@ public sealed class RollbackTests(ITestOutputHelper output)
     [InlineData("1.2.0")]
     [InlineData("1.3.0")]
     [InlineData("1.4.0")]
+    [InlineData("1.5.0")]
     public async Task A_new_cluster_is_finalized_unless_one_of_its_initial_nodes_runs_an_earlier_release(string release)
     {
         var previous = await BuildAsync(release);
@@ -183,7 +185,7 @@ public sealed class RollbackTests(ITestOutputHelper output)
         Assert.Equal(1, code);
         Assert.Contains(
             release == "1.2.0" ? "its format is version 3, this node reads version 1 to 2"
-                : $"supports only level {(release == "1.3.0" ? 4 : 5)}",
+                : $"supports only level {Version.Parse(release).Minor + 1}",
             errors);
         Assert.Equal(before, ContentsOf(cluster.DirOf(node)));
     }

@@ -44,7 +44,7 @@ public sealed class FinalizationTests : IAsyncLifetime
         (await _bench.SendAsync(HttpMethod.Post, Finalize)).EnsureSuccessStatusCode().Dispose();
 
         var after = await StatusAsync();
-        Assert.Equal((true, "1.5.0", null), (after.IsFinalized, after.FormatRelease, after.RollbackRelease));
+        Assert.Equal((true, "1.6.0", null), (after.IsFinalized, after.FormatRelease, after.RollbackRelease));
         Assert.Empty(after.PendingFeatures);
         Assert.Null(await ReminderAsync());
         Assert.All(_directoryLevels[1..], level => Assert.Equal(CommandLevel.Current, level));
@@ -138,7 +138,7 @@ public sealed class FinalizationTests : IAsyncLifetime
     {
         var spec = new CommandSpec("future", 1, default, "") { Level = CommandLevel.Current };
         Assert.Equal(
-            "ERR 'future' requires release 1.5.0; upgrade all nodes, and then run 'ctl upgrade finalize'",
+            "ERR 'future' requires release 1.6.0; upgrade all nodes, and then run 'ctl upgrade finalize'",
             ShardTarget.Find(_cluster.ViewOf(1).Map, spec, default(ArgumentList), out _)?.ErrorText());
     }
 
@@ -155,7 +155,8 @@ public sealed class FinalizationTests : IAsyncLifetime
     [InlineData(0, 2)]
     [InlineData(CommandLevel.Release13, 3)]
     [InlineData(CommandLevel.Release14, 4)]
-    [InlineData(CommandLevel.Current, 5)]
+    [InlineData(CommandLevel.Release15, 5)]
+    [InlineData(CommandLevel.Current, 6)]
     public void Only_a_finalized_node_sends_a_handshake_that_older_releases_reject(int level, byte version)
     {
         var bytes = new PeerGreeting(2, "n2", "cafe", "") { FinalizedLevel = level }.Encode();

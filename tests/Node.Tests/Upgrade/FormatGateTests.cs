@@ -173,6 +173,7 @@ public sealed class FormatGateTests
         ["version PeerGreeting 3"] = Features.ReleaseCheck,
         ["version PeerGreeting 4"] = Features.NewerReleaseCheck,
         ["version PeerGreeting 5"] = Features.Release15Check,
+        ["version PeerGreeting 6"] = Features.Release16Check,
         ["version ShardIntents 1"] = Features.Transactions,
         ["version UtilizationBlock 5"] = Features.LoadDetails,
         ["version UtilizationBlock 6"] = Features.HealthReports,

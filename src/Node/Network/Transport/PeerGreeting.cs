@@ -16,7 +16,8 @@ internal sealed record PeerGreeting(int Node, string Name, string ClusterId, str
     private const int OldestVersion = 2;
     private const int Release13Version = 3;
     private const int Release14Version = 4;
-    private const int NewestVersion = 5;
+    private const int Release15Version = 5;
+    private const int NewestVersion = 6;
 
     /// <summary>One member that says this is enough to stop a node, because the lost nodes may be a majority.</summary>
     public const string LostRefusal = "it was declared lost by ctl recover and removed from this cluster, so its data "
@@ -45,7 +46,8 @@ internal sealed record PeerGreeting(int Node, string Name, string ClusterId, str
             throw new ArgumentException($"cluster id and node name have {body} bytes; the limit is {BodyBytesMax}");
         var bytes = new byte[PrefixBytes + body + CrcBytes];
         Magic.CopyTo(bytes);
-        var version = Features.Release15Check.IsEnabledAt(FinalizedLevel) ? NewestVersion
+        var version = Features.Release16Check.IsEnabledAt(FinalizedLevel) ? NewestVersion
+            : Features.Release15Check.IsEnabledAt(FinalizedLevel) ? Release15Version
             : Features.NewerReleaseCheck.IsEnabledAt(FinalizedLevel) ? Release14Version
             : Features.ReleaseCheck.IsEnabledAt(FinalizedLevel) ? Release13Version : OldestVersion;
         BinaryPrimitives.WriteUInt16LittleEndian(bytes.AsSpan(4), (ushort)version);
