@@ -227,6 +227,8 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         }
     }
 
+    public void ExpectRecords(long records) => _maintenance.ExpectRecords(records);
+
     public void FlushFullPages()
     {
         // Every overwrite of a flushed record takes disk space that only a checkpoint frees.

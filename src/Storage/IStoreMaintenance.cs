@@ -26,6 +26,9 @@ public interface IStoreMaintenance
     /// Corruption is reported through <see cref="IKeyValueStore.Damage"/>.</summary>
     void RunStep(bool isIdle);
 
+    /// <summary>Makes the index grow at once to the size that so many records need.</summary>
+    void ExpectRecords(long records);
+
     /// <summary>Starts to write the log's full pages to disk, so that the next checkpoint need not. They stay in
     /// memory, but their records are no longer updated in place. It does nothing if many have been overwritten.
     /// </summary>

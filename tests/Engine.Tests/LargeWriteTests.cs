@@ -130,7 +130,7 @@ public sealed class LargeWriteTests
     [Fact]
     public void A_write_that_stores_too_much_during_a_split_restarts_the_copy()
     {
-        var scan = new CopyScan(_shard.Leader.Store, new ShardRange(1, 0, HashSlot.Count - 1))
+        var scan = new RangeCopy(new ShardRange(1, 0, HashSlot.Count - 1))
         {
             PendingBytesMax = Limit,
         };

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using ShardStore.Node.Hosting;
+using ShardStore.Storage.Background;
 
 namespace ShardStore.Fuzz;
 

@@ -42,10 +42,6 @@ public sealed class ReshardPlan(SimulatedCluster cluster)
 
     private void Ask(NodeCore core)
     {
-        // A copy is paced only while the nodes report the latency of requests.
-        var microsP99 = _world.Chance(0.5) ? 0 : _world.Random.Next(500, 2_000);
-        foreach (var loop in core.Loops)
-            loop.Host.CopyPace.Observe([new(Node: 1, microsP99)]);
         var state = core.Meta.State;
         ShardRecord[] shards = [.. state.Shards.Values.OrderBy(shard => shard.FirstSlot)];
         if (state.Reshards.Active is { } active)

@@ -8,6 +8,7 @@ namespace ShardStore.Engine;
 public sealed class CopyImport(IKeyValueStore store, int parents) : IRecordMirror
 {
     private readonly long[] _keys = new long[parents];
+    private readonly long[] _expectedKeys = new long[parents];
 
     // Both parents of a merge may know a session, and either may forget it while the copy runs.
     private readonly Dictionary<string, Session?[]> _sessions = [];
@@ -16,10 +17,14 @@ public sealed class CopyImport(IKeyValueStore store, int parents) : IRecordMirro
     /// <summary>The number of clients' keys that have come from a parent and still exist.</summary>
     public long KeysFrom(int parent) => _keys[parent];
 
+    /// <summary>An estimate, with which the store's index need not be rebuilt again and again as it fills.</summary>
+    public void Expect(int parent, long keys) => _expectedKeys[parent] = keys;
+
     public void Import(int parent, RecordBatch batch)
     {
         var before = store.KeyCount;
         _parent = parent;
+        store.Maintenance?.ExpectRecords(_expectedKeys.Sum());
         batch.MoveTo(this);
         _keys[parent] += store.KeyCount - before;
         Invariant.Check(_keys[parent] >= 0, "a parent deletes only its own keys from a copy");

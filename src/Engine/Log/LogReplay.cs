@@ -28,10 +28,11 @@ public sealed class LogReplay(ShardStateMachine shard, ulong appliedIndex)
         for (var place = 0; place < parents.Count; place++)
         {
             Invariant.Check(parents[place].Lifecycle.IsSealed, "a shard inherits only from sealed parents");
-            for (var scan = new CopyScan(parents[place].Store, range); !scan.IsScanned;)
+            var copy = new RangeCopy(range);
+            for (var scan = new CopyScan(parents[place].Store, [copy]); !scan.IsOver;)
             {
                 scan.Step(CopiedKeysPerStep);
-                import.Import(place, scan.Take());
+                import.Import(place, copy.Take());
             }
         }
         shard.Store.Deletions.Inherit(parents.Select(static parent => parent.Store.Deletions));

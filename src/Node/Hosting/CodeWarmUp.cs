@@ -39,9 +39,6 @@ internal static class CodeWarmUp
         var status = new ShardStatus(1, 1, 1, 1, [1], [], [], [new PeerStatus(1, 1, true)], 0, 0, 0, 0);
         var reply = new ControlReply { Ok = true, Status = status, Copy = new CopyStatus(), Reply = [0] };
         RoundTrip(reply, ControlJson.Default.ControlReply);
-        var pace = new CopyPace();
-        pace.Add(bytes: 1, status.Voters.Select(voter => (int)voter));
-        pace.Observe([new NodeLatency(1, 1)]);
         return change.State;
     }
 

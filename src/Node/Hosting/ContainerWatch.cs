@@ -23,6 +23,9 @@ internal sealed partial class ContainerWatch(
     private CgroupLimits? _last;
     private long _seconds;
 
+    /// <summary>Receives the CPU that the whole process may use, which includes cores without an event loop.</summary>
+    public Action<double>? SetProcessCores { get; init; }
+
     public void NoteSecond()
     {
         if (_seconds++ % ReadEverySeconds != 0)
@@ -34,6 +37,7 @@ internal sealed partial class ContainerWatch(
             CapacityChanged(logger, cores, _cores);
             setCores(_cores = cores);
         }
+        SetProcessCores?.Invoke(options.CapacityCoresMax is null ? cores : NodeCapacity.CoresOf(limits));
         _last ??= limits;
         if (options.CapacityCoresMax is not null && (limits.CpuCores ?? double.MaxValue) is var allowed
             && allowed > _last.CpuCores && allowed > _coresMax)

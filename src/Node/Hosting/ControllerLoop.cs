@@ -3,6 +3,7 @@ using ShardStore.Node.Interfaces.Server;
 using ShardStore.Node.Network.Clocks;
 using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Storage;
+using ShardStore.Storage.Background;
 
 namespace ShardStore.Node.Hosting;
 
@@ -10,6 +11,9 @@ namespace ShardStore.Node.Hosting;
 internal sealed class ControllerLoop(
     ControllerParts parts, LoadSampling sampling, KeyTraffic traffic, IClock clock, ILogger logger)
 {
+    /// <summary>From this share of the disk on, compressing and compacting are more important than latency.</summary>
+    private const double ShortDiskShare = 0.85;
+
     private static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(5);
     private readonly NodeActivity _activity = new();
     private readonly StoreSizes _sizes = new();
@@ -35,6 +39,7 @@ internal sealed class ControllerLoop(
             if (sampling.Publish(looks) is { } node)
             {
                 parts.Stalls.NoteRequests((long)node.RequestMicrosP99);
+                BackgroundPool.Shared.SetDiskShort(node.IsDiskLow || node.DiskShare >= ShortDiskShare);
                 var appliedSum = looks.Aggregate(0UL, (sum, loop) => sum + loop.AppliedSum);
                 IdleCollector.OfProcess.Look(_activity.WasUsed(node, appliedSum), parts.Core.Hosts.First.Log);
             }

@@ -30,7 +30,6 @@ internal sealed class LoadSampling(NodeCore core, NodeSampler sampler, ClusterTe
         NodeLatency[] latencies = [.. telemetry.Nodes()
             .Select(node => new NodeLatency(node.Utilization.Node, node.Utilization.RequestMicrosP99))];
         snapshots.Observe(latencies);
-        loop.Host.CopyPace.Observe(latencies);
         snapshots.Share = _shares.Of(loop.Host.Options.Loop);
         var look = new LoopLook(replicas, snapshots.Sending.Count(), appliedSum);
         return loop.Host == core.Hosts.First

@@ -5,6 +5,7 @@ using ShardStore.Node.Network.Clocks;
 using ShardStore.Node.Network.Sockets;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Node.Shards.Telemetry;
+using ShardStore.Storage.Background;
 using ShardStore.Storage.Log;
 
 namespace ShardStore.Node.Hosting;

@@ -2,6 +2,7 @@ using System.Net;
 using ShardStore.Node.Interfaces.Admin;
 using ShardStore.Node.Network.Sockets;
 using ShardStore.Node.Shards.Telemetry;
+using ShardStore.Storage.Background;
 
 namespace ShardStore.Node.Hosting;
 
@@ -77,7 +78,11 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
         };
         var quota = new ContainerWatch(
             node.Options, static () => CgroupLimits.Read(), SetCores,
-            () => sampler.SetMemory(NodeCapacity.OfThisProcess(capacity.Node).MemoryBytes), node.Logger);
+            () => sampler.SetMemory(NodeCapacity.OfThisProcess(capacity.Node).MemoryBytes), node.Logger)
+        {
+            // Nodes that share a process also share its background work, which then follows the machine.
+            SetProcessCores = node.Environment.Shared is null ? BackgroundPool.Shared.SetCores : null,
+        };
         var parts = new ControllerParts(node.Core, node.Loops, node.Stalls.Watch, quota);
         var sampling = new LoadSampling(node.Core, sampler, node.Telemetry, node.Feed);
         return new ControllerLoop(parts, sampling, node.Resp.State.KeyTraffic, node.Clock, node.Logger).RunAsync(stop);

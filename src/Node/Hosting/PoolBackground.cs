@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Node.Shards.Requests;
 using ShardStore.Storage;
+using ShardStore.Storage.Background;
 
 namespace ShardStore.Node.Hosting;
 
@@ -10,15 +11,8 @@ namespace ShardStore.Node.Hosting;
 /// </summary>
 public sealed class PoolBackground(Mailbox mailbox) : IBackground, IAsyncDisposable
 {
-    // Copying and scrubbing shards must not take the cores from clients. A long script has a client waiting for it.
-    private static readonly Lazy<WorkerThreads> s_lowPriority =
-        new(() => new("leisure", Environment.ProcessorCount, ThreadPriorities.Lower));
-
+    // A long script has a client waiting for it, so it does not wait for spare CPU.
     private static readonly Lazy<WorkerThreads> s_longWork = new(() => new("long-work", Environment.ProcessorCount));
-
-    // A split scans one store and fills at least two, and each of them may wait for the disk.
-    private static readonly Lazy<WorkerThreads> s_bulkWork =
-        new(() => new("bulk-work", count: 3, ThreadPriorities.MakePreemptible));
 
     private static readonly TaskFactory s_largeWrites = NewLimitedFactory();
     private static readonly TaskFactory s_largeReads = NewLimitedFactory();
@@ -55,14 +49,22 @@ public sealed class PoolBackground(Mailbox mailbox) : IBackground, IAsyncDisposa
         await Task.WhenAll(_tasks.Keys).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    public void RunAtLeisure(Action work, Action<Exception?> done) =>
-        s_lowPriority.Value.Queue(() => RunAndTell(work, done));
+    public void RunWhenSpare(WorkPriority priority, Action work, Action<Exception?> done) =>
+        BackgroundPool.Shared.Queue(priority, () =>
+        {
+            RunAndTell(work, done);
+            return false;
+        });
+
+    public Task RunWhenSpareAsync(WorkPriority priority, Action work) => BackgroundPool.Shared.RunAsync(priority, work);
+
+    public bool TryAdmit(WorkPriority priority) => BackgroundPool.Shared.TryAdmit(priority);
+
+    public void RunNow(WorkPriority priority, Action work, Action<Exception?> done) =>
+        BackgroundPool.Shared.RunNow(priority, () => RunAndTell(work, done));
 
     public void RunLong(Action work, Action<Exception?> done) =>
         s_longWork.Value.Queue(() => RunAndTell(work, done));
-
-    public void RunBulk(Action work, Action<Exception?> done) =>
-        s_bulkWork.Value.Queue(() => RunAndTell(work, done));
 
     public void RunDiskRead(Action work, Action<Exception?> done) =>
         DiskReadPool.Shared.Queue(() => RunAndTell(work, done));

@@ -1,4 +1,5 @@
 using System.Runtime;
+using ShardStore.Storage.Background;
 
 namespace ShardStore.Node.Hosting;
 

@@ -1,3 +1,5 @@
+using System.Numerics;
+
 namespace ShardStore.Storage.Faster;
 
 /// <summary>Builds a larger hash index from the log, one page per step, while the current index keeps serving. When it
@@ -7,17 +9,25 @@ internal sealed class IndexGrowth(ShardLog log)
     /// <summary>A small index is quadrupled, because its memory matters less than the number of rebuilds.</summary>
     private const long SmallBytes = 1L << 20;
 
-    private long _position;
+    /// <summary>An index is crowded at about five entries in a bucket of 64 bytes.</summary>
+    private const int BytesPerRecord = 13;
 
-    public bool HasWork =>
-        log.NextIndex is not null || (log.Index.IsCrowded && log.Index.TableBytes < StoreOptions.IndexBytesMax);
+    private long _position;
+    private long _expectedBytes;
+
+    public bool HasWork => log.NextIndex is not null || log.Index.TableBytes < _expectedBytes
+        || (log.Index.IsCrowded && log.Index.TableBytes < StoreOptions.IndexBytesMax);
+
+    public void Expect(long records) => _expectedBytes =
+        Math.Min((long)BitOperations.RoundUpToPowerOf2((ulong)(records * BytesPerRecord)), StoreOptions.IndexBytesMax);
 
     public void Step()
     {
         if (log.NextIndex is not { } next)
         {
             long bytes = log.Index.TableBytes;
-            log.NextIndex = next = new HashIndex(bytes * (bytes < SmallBytes ? 4 : 2));
+            log.NextIndex = next = new HashIndex(
+                bytes < _expectedBytes ? _expectedBytes : bytes * (bytes < SmallBytes ? 4 : 2));
             _position = 0;
         }
         // Whatever compaction has removed in the meantime was either dead or has moved to the end.

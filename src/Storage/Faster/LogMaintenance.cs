@@ -38,6 +38,8 @@ internal sealed class LogMaintenance(ShardLog log, StoreBudget budget, DatabaseS
         _passEnd = _tailSeen = log.TailAddress;
     }
 
+    public void ExpectRecords(long records) => _growth.Expect(records);
+
     public bool HasWork(in StoreCounters counters, bool isIdle) =>
         NeedsCompaction(counters, isIdle) || sizes.HasWork || (isIdle && _growth.HasWork);
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using ShardStore.Storage.Background;
 using ShardStore.Storage.Files;
 using ShardStore.Storage.Segments;
 
@@ -16,9 +17,6 @@ internal sealed class SegmentSealer(
 
     /// <summary>A segment stays raw if a sample keeps more than this share of its size.</summary>
     private const double RatioMax = 0.875;
-
-    private static readonly WorkerThreads s_threads =
-        new("sealer", Math.Max(1, Environment.ProcessorCount / 4), ThreadPriorities.Lower);
 
     private readonly long _segmentBytes = log.Shape.SegmentBytes;
     private readonly int _pageBytes = log.Shape.PageBytes;
@@ -68,17 +66,19 @@ internal sealed class SegmentSealer(
         int segment = Next;
         bool hasWork = !_hasFailed && segment < _end;
         _isRunning = hasWork;
-        if (hasWork)
-            s_threads.Queue(() => Run(segment));
+        if (!hasWork)
+            return;
+        IEnumerator<long> steps = Seal(segment).GetEnumerator();
+        BackgroundPool.Shared.Queue(WorkPriority.Upkeep, () => Step(segment, steps));
     }
 
-    private void Run(int segment)
+    /// <summary>Returns true while the segment needs more steps.</summary>
+    private bool Step(int segment, IEnumerator<long> steps)
     {
-        byte[] page = ArrayPool<byte>.Shared.Rent(_pageBytes);
         try
         {
-            if (!File.Exists(SegmentNames.Hints(log.Directory, segment)))
-                Seal(segment, page.AsMemory(0, _pageBytes));
+            if (steps.MoveNext())
+                return true;
             (_done, _isFailureReported) = (segment + 1, false);
         }
         catch (StorageCorruptException corruption)
@@ -99,14 +99,18 @@ internal sealed class SegmentSealer(
                 onFailure?.Invoke(log.Directory, failure);
             }
         }
-        ArrayPool<byte>.Shared.Return(page);
         QueueNext();
+        return false;
     }
 
-    private void Seal(int segment, Memory<byte> page)
+    /// <summary>Yields after each page that it has worked on, so that the work can pause.</summary>
+    private IEnumerable<long> Seal(int segment)
     {
+        if (File.Exists(SegmentNames.Hints(log.Directory, segment)))
+            yield break;
+        byte[] rented = ArrayPool<byte>.Shared.Rent(_pageBytes);
+        Memory<byte> page = rented.AsMemory(0, _pageBytes);
         SegmentHints hints = new(segment, _segmentBytes);
-        Span<byte> sample = stackalloc byte[CompressedFrame.BlockBytes];
         long sampledBytes = 0;
         foreach (var (number, address) in PagesOf(segment).Index())
         {
@@ -114,24 +118,75 @@ internal sealed class SegmentSealer(
             log.Device.ReadPage(address, page.Span);
             hints.AddPage(page.Span, blockCrcs, Files.PathOf(segment));
             // The end of a page is often unused, so each sample comes from another place.
-            sampledBytes += CompressedFrame.EncodeBlock(
-                page.Span.Slice(number * sample.Length % _pageBytes, sample.Length), sample);
+            sampledBytes += CompressedSize(page.Span[(number * CompressedFrame.BlockBytes % _pageBytes)..]);
+            yield return address;
         }
-        if (sampledBytes <= RatioMax * sample.Length * (_segmentBytes / _pageBytes)
+        if (sampledBytes <= RatioMax * CompressedFrame.BlockBytes * (_segmentBytes / _pageBytes)
             && File.Exists(SegmentNames.Raw(log.Directory, segment)))
-            Compress(segment, page);
+        {
+            foreach (long address in Compress(segment, page))
+                yield return address;
+        }
+        ArrayPool<byte>.Shared.Return(rented);
         // Hints are verified when they are used, so they need no sync.
-        Publish(segment, SegmentNames.Hints(log.Directory, segment), hints.WriteTo);
+        using TemporaryFile file = new(Files, SegmentNames.Temporary(log.Directory, segment));
+        hints.WriteTo(file.Stream);
+        file.Publish(SegmentNames.Hints(log.Directory, segment));
     }
 
-    private void Compress(int segment, Memory<byte> page)
+    private static int CompressedSize(ReadOnlySpan<byte> bytes) => CompressedFrame.EncodeBlock(
+        bytes[..CompressedFrame.BlockBytes], stackalloc byte[CompressedFrame.BlockBytes]);
+
+    private IEnumerable<long> Compress(int segment, Memory<byte> page)
     {
-        Publish(segment, SegmentNames.Compressed(log.Directory, segment), file =>
+        using TemporaryFile file = new(Files, SegmentNames.Temporary(log.Directory, segment));
+        foreach (long address in PagesOf(segment))
         {
-            WriteFrames(segment, page.Span, file);
-            LibC.SyncFileInPieces(file.SafeFileHandle, file.Name);
-            Verify(segment, page.Span, file.Name);
-        });
+            WriteFrames(address, page.Span, file.Stream);
+            yield return address;
+        }
+        LibC.SyncFileInPieces(file.Stream.SafeFileHandle, file.Stream.Name);
+        using (SegmentFile written = Reread(
+            () => SegmentFile.OpenCompressed(file.Stream.Name, segment, _segmentBytes, FileAccess.Read)))
+        {
+            foreach (long address in PagesOf(segment))
+            {
+                Reread(() => written.Read(address, page.Span));
+                if (Crc32C.Compute(page.Span) != log.Device.Checksums.PageAt(address).Crc)
+                    throw new IOException($"{written.Path}: the page at address {address} differs from its original");
+                yield return address;
+            }
+        }
+        file.Publish(SegmentNames.Compressed(log.Directory, segment));
+        SyncDirectory();
+        Files.Delete(segment, SegmentNames.Raw(log.Directory, segment));
+    }
+
+    private void WriteFrames(long address, Span<byte> page, FileStream file)
+    {
+        byte[] frame = ArrayPool<byte>.Shared.Rent(CompressedFrame.BytesMax);
+        log.Device.ReadPage(address, page);
+        for (int at = 0; at < page.Length; at += CompressedFrame.RawBytes)
+            file.Write(CompressedFrame.Encode(address + at, page[at..], frame));
+        ArrayPool<byte>.Shared.Return(frame);
+    }
+
+    /// <summary>The raw form is still there, so a difference is a failed write and not corruption of the store.
+    /// </summary>
+    private static T Reread<T>(Func<T> read)
+    {
+        try
+        {
+            return read();
+        }
+        catch (StorageCorruptException corruption)
+        {
+            throw new IOException(corruption.Message, corruption);
+        }
+    }
+
+    private void SyncDirectory()
+    {
         try
         {
             LibC.SyncDirectory(log.Directory);
@@ -142,58 +197,31 @@ internal sealed class SegmentSealer(
             log.Device.Fail(new IOException(failure.Message, failure));
             throw;
         }
-        Files.Delete(segment, SegmentNames.Raw(log.Directory, segment));
-    }
-
-    private void WriteFrames(int segment, Span<byte> page, FileStream file)
-    {
-        byte[] frame = ArrayPool<byte>.Shared.Rent(CompressedFrame.BytesMax);
-        foreach (long address in PagesOf(segment))
-        {
-            log.Device.ReadPage(address, page);
-            for (int at = 0; at < page.Length; at += CompressedFrame.RawBytes)
-                file.Write(CompressedFrame.Encode(address + at, page[at..], frame));
-        }
-        ArrayPool<byte>.Shared.Return(frame);
-    }
-
-    /// <summary>The raw form is still there, so a difference is a failed write and not corruption of the store.
-    /// </summary>
-    private void Verify(int segment, Span<byte> page, string path)
-    {
-        using SegmentFile written = SegmentFile.OpenCompressed(path, segment, _segmentBytes, FileAccess.Read);
-        try
-        {
-            foreach (long address in PagesOf(segment))
-            {
-                written.Read(address, page);
-                if (Crc32C.Compute(page) != log.Device.Checksums.PageAt(address).Crc)
-                    throw new IOException($"{path}: the page at address {address} differs from its original");
-            }
-        }
-        catch (StorageCorruptException corruption)
-        {
-            throw new IOException(corruption.Message, corruption);
-        }
-    }
-
-    private void Publish(int segment, string path, Action<FileStream> write)
-    {
-        string temporary = SegmentNames.Temporary(log.Directory, segment);
-        try
-        {
-            using (FileStream file = Files.ChangeNames(
-                () => new FileStream(temporary, FileMode.Create, FileAccess.Write, FileShare.Read, bufferSize: 0)))
-                write(file);
-            Files.ChangeNames(() => File.Move(temporary, path, overwrite: true));
-        }
-        catch
-        {
-            Files.ChangeNames(() => DiskFileSystem.Unlink(temporary));
-            throw;
-        }
     }
 
     private IEnumerable<long> PagesOf(int segment) =>
         Enumerable.Sequence(segment * _segmentBytes, ((segment + 1) * _segmentBytes) - 1, _pageBytes);
+
+    /// <summary>Is deleted unless it has been published under its final name.</summary>
+    private sealed class TemporaryFile(LogFiles files, string path) : IDisposable
+    {
+        private bool _isPublished;
+
+        public FileStream Stream { get; } = files.ChangeNames(
+            () => new FileStream(path, FileMode.Create, FileAccess.Write, FileShare.Read, bufferSize: 0));
+
+        public void Publish(string name)
+        {
+            Stream.Dispose();
+            files.ChangeNames(() => File.Move(path, name, overwrite: true));
+            _isPublished = true;
+        }
+
+        public void Dispose()
+        {
+            Stream.Dispose();
+            if (!_isPublished)
+                files.ChangeNames(() => DiskFileSystem.Unlink(path));
+        }
+    }
 }

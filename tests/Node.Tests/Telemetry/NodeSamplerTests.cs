@@ -2,6 +2,7 @@ using System.Diagnostics;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Interfaces.Server;
 using ShardStore.Node.Shards.Telemetry;
+using ShardStore.Storage.Background;
 
 namespace ShardStore.Node.Tests.Telemetry;
 

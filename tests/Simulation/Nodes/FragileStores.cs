@@ -134,6 +134,10 @@ public sealed class FragileStores(IStoreEngine stores) : IStoreEngine
             owner.OnMaintained();
         }
 
+        public void ExpectRecords(long records)
+        {
+        }
+
         public void FlushFullPages()
         {
         }

@@ -1,14 +1,56 @@
 using System.Diagnostics.CodeAnalysis;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Simulation.World;
+using ShardStore.Storage.Background;
 
 namespace ShardStore.Simulation.Nodes;
 
 /// <summary>Background work happens at one moment, some time after it was asked for; several pieces of work may
-/// overtake each other, as on a thread pool.</summary>
+/// overtake each other, as on a thread pool. Steps are charged to the budget of real nodes, beside clients that
+/// saturate the CPU in one of every four seconds.</summary>
 internal sealed class SimulatedBackground(SimulatedWorld world, SimulatedNode node, SimulatedLoop loop) : IBackground
 {
+    private const long StepCpuMicros = 1_000;
+    private const long PollMicros = 5_000;
+
+    private readonly CpuBudget _budget = new(cores: 1);
+    private long _cpuMicros;
+    private long _readMicros;
+
     public CancellationToken Stopping => CancellationToken.None;
+
+    /// <summary>A test may keep the CPU saturated.</summary>
+    public bool IsSaturated { get; set; }
+
+    public bool TryAdmit(WorkPriority priority)
+    {
+        if (IsSaturated || ((world.NowMicros / 1_000_000) + node.Number) % 4 == 0)
+            _cpuMicros += world.NowMicros - _readMicros;
+        _readMicros = world.NowMicros;
+        return _budget.TryAdmit(priority, world.NowMicros, _cpuMicros);
+    }
+
+    public void RunWhenSpare(WorkPriority priority, Action work, Action<Exception?> done)
+    {
+        if (TryAdmit(priority))
+            RunNow(priority, work, done);
+        else
+            node.Later(PollMicros, () => RunWhenSpare(priority, work, done));
+    }
+
+    /// <summary>The step is charged, but does not wait, because a task must not outlive its node.</summary>
+    public Task RunWhenSpareAsync(WorkPriority priority, Action work)
+    {
+        Charge(priority);
+        work();
+        return Task.CompletedTask;
+    }
+
+    public void RunNow(WorkPriority priority, Action work, Action<Exception?> done)
+    {
+        Charge(priority);
+        Run(work, done);
+    }
 
     public void Run(Action work, Action<Exception?> done) => node.Later(world.Between(50, 30_000), () =>
     {
@@ -20,6 +62,12 @@ internal sealed class SimulatedBackground(SimulatedWorld world, SimulatedNode no
     /// <summary>The work may only wait for tasks that an event of the simulator completes.</summary>
     public void RunTask(Func<Task> work, Action<Exception?> done) =>
         node.Later(world.Between(50, 10_000), () => node.Survives(() => _ = AwaitAsync(work, done)));
+
+    private void Charge(WorkPriority priority)
+    {
+        _cpuMicros += StepCpuMicros;
+        _budget.Charge(priority, world.NowMicros, StepCpuMicros);
+    }
 
     private void Report(Exception? failure, Action<Exception?> done) => node.Later(world.Between(10, 5_000), () =>
     {

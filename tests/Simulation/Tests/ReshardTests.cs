@@ -64,6 +64,26 @@ public sealed class ReshardTests
     }
 
     [Fact]
+    public void A_split_on_saturated_nodes_finishes_and_gives_every_key_to_its_child()
+    {
+        var node = _calm.NodeOf(_calm.Leader!);
+        var client = new ClientConnection(node, isStandalone: true);
+        for (var key = 0; key < 200; key++)
+            client.Send(["SET", $"k{key}", "v"], reply => Assert.Equal("OK", reply?.Text));
+        _calm.WaitUntil(() => client.IsIdle && _calm.IsAtRest);
+        var keys = node.Group(1)!.Machine.Store.KeyCount;
+        foreach (var host in _calm.Cluster.Nodes.SelectMany(each => each.Core!.Hosts.All))
+            ((SimulatedBackground)host.Background).IsSaturated = true;
+
+        node.OnLoop(core => core.Meta.Propose(new StartReshard(ReshardKind.Split, [1], [2000, 4000], ""), _ => { }));
+
+        _calm.WaitUntil(() => node.Group(1) is null);
+        long[] copied = [.. Enumerable.Range(Child, 3).Select(id => node.Group((ulong)id)!.Machine.Store.KeyCount)];
+        Assert.Equal(keys, copied.Sum());
+        Assert.DoesNotContain(0, copied);
+    }
+
+    [Fact]
     public void The_scrubber_releases_the_files_of_a_shard_that_has_been_merged()
     {
         var (node, scrub) = (_calm.NodeOf(_calm.Leader!), new EndlessScrub());
@@ -75,20 +95,6 @@ public sealed class ReshardTests
 
         _calm.WaitUntil(() => scrub.IsDisposed);
         Assert.Null(node.Group(1));
-    }
-
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Only_the_copy_for_a_planned_split_has_a_deadline(bool isPlanned)
-    {
-        var node = _calm.NodeOf(_calm.Leader!);
-        var split = new StartReshard(ReshardKind.Split, [1], [100], "") { IsPlanned = isPlanned };
-
-        node.OnLoop(core => core.Meta.Propose(split, _ => { }));
-
-        _calm.WaitUntil(() => node.Group(Child)?.CopyIn is not null);
-        Assert.Equal(isPlanned, node.Group(Child)!.CopyIn!.HasDeadline);
     }
 
     [Theory]

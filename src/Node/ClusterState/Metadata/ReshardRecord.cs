@@ -63,7 +63,7 @@ public sealed record ShardOrigin(int Shard, ImmutableArray<int> Parents, long Cr
 public sealed record StartReshard(ReshardKind Kind, ImmutableArray<int> Shards, ImmutableArray<int> Cuts, string Reason)
     : MetaCommand
 {
-    /// <summary>The balancer has started it, and relies on its duration.</summary>
+    /// <summary>The balancer has started it.</summary>
     public bool IsPlanned { get; init; }
 
     /// <summary>Cuts even where multi-key commands have crossed.</summary>

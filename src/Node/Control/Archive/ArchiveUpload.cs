@@ -2,6 +2,7 @@ using System.Buffers;
 using ShardStore.Engine;
 using ShardStore.Node.Shards.Backup;
 using ShardStore.Node.Shards.Replication;
+using ShardStore.Storage.Background;
 
 namespace ShardStore.Node.Control.Archive;
 
@@ -118,7 +119,7 @@ internal sealed class ArchiveUpload(
         for (var number = 0; number < source.ChunkCount; number++)
         {
             chunk.ResetWrittenCount();
-            source.ReadChunk(number, chunk);
+            await hosts.First.Background.RunWhenSpareAsync(WorkPriority.Copy, () => source.ReadChunk(number, chunk));
             var record = new ArchiveRecord(wanted.Range.Id, (ulong)number, chunk.WrittenMemory);
             await record.WriteAsync(blob, _header, stop);
         }

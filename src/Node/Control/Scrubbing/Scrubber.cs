@@ -1,5 +1,6 @@
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Storage;
+using ShardStore.Storage.Background;
 
 namespace ShardStore.Node.Control.Scrubbing;
 
@@ -63,7 +64,8 @@ public sealed class Scrubber(ReplicaHost host)
         var reading = _reading!;
         var read = 0;
         _busy = true;
-        host.Background.RunAtLeisure(() => read = reading.Read(PieceBytes), failure => OnRead(read, failure));
+        host.Background.RunWhenSpare(
+            WorkPriority.Upkeep, () => read = reading.Read(PieceBytes), failure => OnRead(read, failure));
     }
 
     private bool TryOpenNext()

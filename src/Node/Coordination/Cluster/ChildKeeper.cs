@@ -25,7 +25,7 @@ public sealed class ChildKeeper(MetaLink meta, Action<ReplicaGroup, int> handOve
             {
                 var isCommitted = reshard.Stage > ReshardStage.Copying;
                 copy.Start(
-                    shard.Range(), [.. reshard.Parents.Select(range => range.Id)], isCommitted, reshard.IsPlanned);
+                    shard.Range(), [.. reshard.Parents.Select(range => range.Id)], isCommitted, reshard.Children);
                 HandOverIfUnready(group, copy, nowMicros);
             }
             else if (record.IsCurrent)

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
 using ShardStore.Storage;
+using ShardStore.Storage.Background;
 using ShardStore.Storage.Files;
 
 namespace ShardStore.Node.Shards.Backup;
@@ -141,7 +142,7 @@ internal static class BackupWriter
         for (var number = 0; number < head.ChunkCount; number++)
         {
             chunk.ResetWrittenCount();
-            source.ReadChunk(number, chunk);
+            await BackgroundPool.Shared.RunAsync(WorkPriority.Copy, () => source.ReadChunk(number, chunk));
             BinaryPrimitives.WriteInt32LittleEndian(length, chunk.WrittenCount);
             await into.WriteAsync(length, stop);
             await into.WriteAsync(chunk.WrittenMemory, stop);

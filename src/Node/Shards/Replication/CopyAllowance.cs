@@ -1,4 +1,5 @@
 using ShardStore.Raft;
+using ShardStore.Storage.Background;
 
 namespace ShardStore.Node.Shards.Replication;
 
@@ -10,7 +11,9 @@ internal sealed class CopyAllowance(ReplicaHost host, ReplicaGroup group, Replic
     private const double DeadlineMarginSeconds = 10;
 
     private readonly SendBudget _budget = new();
+    private readonly long _writtenBytesAtStart = group.Checkpoints.Growth.Bytes;
     private double _neededBytesPerSecond;
+    private long _sentBytes;
 
     public double BytesPerSecond => Math.Min(
         host.Snapshots.Limits.BytesPerSecondMax, Math.Max(host.Snapshots.Pace.BytesPerSecond, _neededBytesPerSecond));
@@ -26,6 +29,10 @@ internal sealed class CopyAllowance(ReplicaHost host, ReplicaGroup group, Replic
         || (!Purpose.Replaces.IsNone && !IsConnected(Purpose.Replaces));
 
     private CopyPurpose Purpose => host.Snapshots.PurposeOf(follower);
+
+    /// <summary>The log that is kept for the copy grows too fast, and would fill the disk or end the move.</summary>
+    private bool IsOutpaced =>
+        group.Checkpoints.Growth.Bytes - _writtenBytesAtStart > host.Options.LagBytesMax + (_sentBytes / 2);
 
     /// <summary>One more failure would stop the shard.</summary>
     private bool LacksSpare => group.Raft.Configuration.Voters is var voters
@@ -43,16 +50,16 @@ internal sealed class CopyAllowance(ReplicaHost host, ReplicaGroup group, Replic
     public void Spend(int bytes)
     {
         _budget.Spend(bytes);
+        _sentBytes += bytes;
         host.Snapshots.Sent(follower, bytes);
     }
 
-    /// <summary>An overloaded node has no spare CPU, and that is where a copy with a deadline comes from.</summary>
     public void RunInBackground(Action work, Action<Exception?> done)
     {
-        if (IsRepair || Purpose.DeadlineMs is not null)
-            host.Background.RunBulk(work, done);
+        if (IsRepair || IsOutpaced)
+            host.Background.RunNow(WorkPriority.Copy, work, done);
         else
-            host.Background.RunAtLeisure(work, done);
+            host.Background.RunWhenSpare(WorkPriority.Copy, work, done);
     }
 
     private bool IsConnected(ReplicaId replica) =>

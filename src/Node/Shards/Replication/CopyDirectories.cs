@@ -1,4 +1,5 @@
 using ShardStore.Raft;
+using ShardStore.Storage.Background;
 
 namespace ShardStore.Node.Shards.Replication;
 
@@ -65,7 +66,8 @@ internal sealed class CopyDirectories(ReplicaHost host)
         {
             _leftovers.Remove(leftover);
             _used.Add(leftover.Directory);
-            host.Background.RunAtLeisure(
+            host.Background.RunNow(
+                WorkPriority.Upkeep,
                 () => host.Stores.Delete(leftover.Directory),
                 failure => host.NoteBackground(leftover.Group, "deleting an interrupted copy", failure));
         }

@@ -1,10 +1,11 @@
 using ShardStore.Engine;
 using ShardStore.Storage;
+using ShardStore.Storage.Background;
 
 namespace ShardStore.Node.Shards.Replication;
 
-/// <summary>Streams a parent's records to the children's replicas on this node: a scan in short slices, mixed with the
-/// writes that are applied meanwhile, up to the parent's seal. Owned by the parent's loop.</summary>
+/// <summary>Streams a parent's records to the children's replicas on this node: one scan in short slices, mixed with
+/// the writes that are applied meanwhile, up to the parent's seal. Owned by the parent's loop.</summary>
 internal sealed class CopySource : IRecordMirror
 {
     /// <summary>The parent stops applying entries while a child is this far behind.</summary>
@@ -12,15 +13,22 @@ internal sealed class CopySource : IRecordMirror
     private const int SliceBytesMax = 1 << 20;
     private const long SliceMicros = 4_000;
     private const int StepKeysMax = 128;
+
+    /// <summary>How long a scan waits for the other children, which would otherwise need a second one.</summary>
+    private const long GatherMicrosMax = 1_000_000;
+
+    /// <summary>A shard without requests for this long is scanned without pauses.</summary>
+    private const long QuietMicros = 500_000;
+
     private readonly ReplicaHost _host;
     private readonly ReplicaGroup _group;
     private readonly ShardStateMachine _machine;
     private readonly List<Feed> _feeds = [];
+    private CopyScan? _scan;
     private bool _isTickQueued;
-
-    /// <summary>How much may still be scanned in this tick. Large values can make it negative.</summary>
-    private long _creditBytes;
-    private long _scannedBytes;
+    private long _subscribedMicros;
+    private long _usedMicros;
+    private (long Reads, ulong Applied) _use;
 
     /// <summary>The bytes that have been written since the copy began, less those that have been scanned.</summary>
     private long _lagBytes;
@@ -31,15 +39,18 @@ internal sealed class CopySource : IRecordMirror
         _machine.Mirror = this;
     }
 
-    public bool IsBackedUp => _feeds.Exists(static feed => feed.Scan.PendingBytes > BacklogBytesMax);
+    public bool IsBackedUp => _feeds.Exists(static feed => feed.Copy.PendingBytes > BacklogBytesMax);
 
     /// <summary>The other parent of a merge has stopped serving, and this one is about to. Clearing the store now would
     /// restart the copy while clients wait for it.</summary>
     public bool MustNotRestart => _feeds.Exists(static feed => feed.WasScanned && feed.Stream.Target.IsAwaited);
 
-    /// <summary>Clients get most of the time, unless they are waiting for the copy or their writes outpace it: a
-    /// child frees no disk space before it opens.</summary>
-    private bool IsUrgent => _machine.Lifecycle.IsSealed || !_host.CopyPace.HasClients || _lagBytes > BacklogBytesMax;
+    /// <summary>The copy uses only spare CPU, unless clients are waiting for it or their writes outpace it: a child
+    /// frees no disk space before it opens.</summary>
+    private bool IsUrgent => _machine.Lifecycle.IsSealed || _lagBytes > BacklogBytesMax
+        || _feeds.Exists(static feed => feed.Stream.Target.IsAwaited);
+
+    private bool HasRoomInBatches => _feeds.TrueForAll(static feed => feed.Copy.PendingBytes < SliceBytesMax);
 
     /// <summary>On the parent's loop.</summary>
     public static void Subscribe(ReplicaHost host, int parent, CopyStream stream)
@@ -53,7 +64,7 @@ internal sealed class CopySource : IRecordMirror
     /// <summary>Whether a seal now would make the children wait only for a moment.</summary>
     public bool IsCaughtUp(int children) => _feeds.Count == children && _feeds.TrueForAll(
         static feed => !feed.Stream.IsClosed
-            && feed.Scan is { IsScanned: true, IsOutdated: false, PendingBytes: < SliceBytesMax });
+            && feed.Copy is { IsScanned: true, IsOutdated: false, PendingBytes: < SliceBytesMax });
 
     public void NoteSeal() => _feeds.ForEach(static feed => feed.Stream.Target.IsAwaited = true);
 
@@ -65,13 +76,14 @@ internal sealed class CopySource : IRecordMirror
         _group.Applier.WhenFree(() =>
         {
             _isTickQueued = false;
-            AddCredit();
+            NoteUse();
             Continue(mayScan: true);
         });
     }
 
-    /// <summary>Called after the group has done any work.</summary>
-    public void Continue() => Continue(mayScan: IsUrgent);
+    /// <summary>Called after the group has done any work. A slice keeps requests from the store, so a shard that is in
+    /// use gets only one in each tick.</summary>
+    public void Continue() => Continue(mayScan: IsUrgent || _host.NowMicros - _usedMicros > QuietMicros);
 
     public void CloseAll() => _feeds.ForEach(static feed => feed.Stream.Close());
 
@@ -80,16 +92,16 @@ internal sealed class CopySource : IRecordMirror
     {
         _lagBytes += key.Length + value.Length;
         foreach (var feed in _feeds)
-            feed.Scan.Put(space, key, value, expireAtMs, sequence);
+            feed.Copy.Put(space, key, value, expireAtMs, sequence);
     }
 
     void IRecordMirror.Delete(KeySpace space, ReadOnlySpan<byte> key)
     {
         foreach (var feed in _feeds)
-            feed.Scan.Delete(space, key);
+            feed.Copy.Delete(space, key);
     }
 
-    void IRecordMirror.Clear() => _feeds.ForEach(static feed => feed.Scan.Clear());
+    void IRecordMirror.Clear() => _feeds.ForEach(static feed => feed.Copy.Clear());
 
     private static void Subscribe(ReplicaHost host, ReplicaGroup group, CopyStream stream)
     {
@@ -99,12 +111,18 @@ internal sealed class CopySource : IRecordMirror
         var lacksRoom = stream.MayBeRefused && !host.Space.HasRoomFor(2 * store.LiveBytes);
         if (lacksRoom)
             host.Tell(stream.Target.Host, stream.Target.NoteNoRoom);
-        var bytesMax = BacklogBytesMax + (long)host.Options.Heap.WriteBytesMax;
-        var scan = new CopyScan(store, stream.Range) { PendingBytesMax = bytesMax };
         if (lacksRoom || group.Stopped || group.IsClosed || !host.Damage.IsSound(group))
             stream.Close();
         else
-            (group.CopyOut ??= new CopySource(host, group))._feeds.Add(new Feed(stream, scan));
+            (group.CopyOut ??= new CopySource(host, group)).Add(stream);
+    }
+
+    private void Add(CopyStream stream)
+    {
+        var bytesMax = BacklogBytesMax + (long)_host.Options.Heap.WriteBytesMax;
+        stream.ExpectedKeys = (long)(stream.SlotShare * _machine.Store.KeyCount);
+        _feeds.Add(new Feed(stream, new RangeCopy(stream.Range) { PendingBytesMax = bytesMax }));
+        _subscribedMicros = _usedMicros = _host.NowMicros;
     }
 
     private void Continue(bool mayScan)
@@ -113,7 +131,7 @@ internal sealed class CopySource : IRecordMirror
             return;
         foreach (var feed in _feeds)
         {
-            if (!feed.IsSending && (feed.Scan.PendingBytes > 0 || feed.Scan.IsScanned != feed.WasScanned))
+            if (!feed.IsSending && (feed.Copy.PendingBytes > 0 || feed.Copy.IsScanned != feed.WasScanned))
                 Send(feed);
         }
         if (_machine.Lifecycle.IsSealed
@@ -123,22 +141,34 @@ internal sealed class CopySource : IRecordMirror
             StartSlice();
     }
 
-    private void AddCredit()
+    private void NoteUse()
     {
-        var rate = _host.CopyPace.BytesPerSecond(_feeds.Exists(static feed => feed.Stream.HasDeadline));
-        // The two parents of a merge have one feed each, and share the rate.
-        var share = _feeds.Count == 1 ? 0.5 : 1;
-        _creditBytes = Math.Min(0, _creditBytes) + (long)(share * rate * _host.Options.TickMs / 1000);
-        _host.CopyPace.Add((long)(_scannedBytes / share), _group.Raft.Configuration.Voters.Select(ReplicaHost.NodeOf));
-        _scannedBytes = 0;
+        var use = (_group.Shard!.Meter.Totals().Reads, _group.Raft.AppliedIndex.Value);
+        if (use != _use)
+            _usedMicros = _host.NowMicros;
+        _use = use;
     }
 
     private void StartSlice()
     {
-        if (IsUrgent)
-            _creditBytes = SliceBytesMax * _feeds.Count;
-        if (NextToScan() is not null)
-            _group.Applier.RunInBackground(ScanSlice, OnScanned, _host.Background.RunBulk);
+        if (_scan is not { IsOver: false })
+            _scan = NextScan();
+        if (_scan is { } scan && HasRoomInBatches && (IsUrgent || _host.Background.TryAdmit(WorkPriority.Copy)))
+        {
+            _group.Applier.RunInBackground(
+                () => ScanSlice(scan), OnScanned,
+                (work, done) => _host.Background.RunNow(WorkPriority.Copy, work, done));
+        }
+    }
+
+    /// <summary>A child that subscribes during a scan has to wait for the next one.</summary>
+    private CopyScan? NextScan()
+    {
+        var isGathered = _feeds.Count >= _feeds[0].Stream.Children || IsUrgent
+            || _host.NowMicros - _subscribedMicros > GatherMicrosMax;
+        return isGathered && _feeds.Exists(static feed => !feed.Copy.IsScanned)
+            ? new CopyScan(_machine.Store, _feeds.Select(feed => feed.Copy).Where(copy => !copy.IsScanned))
+            : null;
     }
 
     /// <summary>False if no stream is left. A snapshot or a repair replaces the store without telling the mirror.
@@ -146,8 +176,13 @@ internal sealed class CopySource : IRecordMirror
     private bool DropEnded()
     {
         if (_group.Stopped || _group.Shard!.Commands != _machine || !_host.Damage.IsSound(_group)
-            || _feeds.Exists(static feed => feed.Scan.IsOutdated))
+            || _feeds.Exists(static feed => feed.Copy.IsOutdated))
             CloseAll();
+        foreach (var feed in _feeds)
+        {
+            if (feed.Stream.IsClosed)
+                _scan?.Remove(feed.Copy);
+        }
         if (_feeds.RemoveAll(static feed => feed.Stream.IsClosed) > 0)
             _host.MarkDirty(_group);
         if (_feeds.Count == 0)
@@ -157,28 +192,17 @@ internal sealed class CopySource : IRecordMirror
 
     private void Detach() => (_machine.Mirror, _group.CopyOut) = (null, null);
 
-    /// <summary>The scans advance together, so that only the first one has to fetch a record from memory or disk.
-    /// </summary>
-    private void ScanSlice()
+    private void ScanSlice(CopyScan scan)
     {
         var stepKeys = Math.Min(_host.Options.CopySliceKeys, StepKeysMax);
-        var stepsMax = (long)_feeds.Count * _host.Options.CopySliceKeys / stepKeys;
-        var end = _host.NowMicros + SliceMicros;
-        for (var step = 0; step < stepsMax && NextToScan() is { } feed; step++)
+        var (startBytes, endMicros) = (scan.Bytes, _host.NowMicros + SliceMicros);
+        for (var keys = 0; keys < _host.Options.CopySliceKeys && !scan.IsOver; keys += stepKeys)
         {
-            var bytes = feed.Step(stepKeys);
-            _creditBytes -= bytes;
-            _scannedBytes += bytes;
-            _lagBytes -= bytes;
-            if (_host.NowMicros >= end)
+            scan.Step(stepKeys);
+            if (scan.Bytes - startBytes >= SliceBytesMax || _host.NowMicros >= endMicros)
                 break;
         }
-    }
-
-    private Feed? NextToScan()
-    {
-        var last = _feeds.Where(static feed => !feed.Scan.IsScanned).MinBy(static feed => feed.Steps);
-        return _creditBytes > 0 && last?.Scan.PendingBytes < SliceBytesMax ? last : null;
+        _lagBytes -= scan.Bytes - startBytes;
     }
 
     private void OnScanned(Exception? failure)
@@ -194,8 +218,8 @@ internal sealed class CopySource : IRecordMirror
 
     private void Send(Feed feed)
     {
-        (feed.IsSending, feed.WasScanned) = (true, feed.Scan.IsScanned);
-        var (stream, batch, isScanned) = (feed.Stream, feed.Scan.Take(), feed.WasScanned);
+        (feed.IsSending, feed.WasScanned) = (true, feed.Copy.IsScanned);
+        var (stream, batch, isScanned) = (feed.Stream, feed.Copy.Take(), feed.WasScanned);
         if (batch.Bytes > BacklogBytesMax)
             _host.MarkDirty(_group);
         var target = stream.Target;
@@ -225,11 +249,11 @@ internal sealed class CopySource : IRecordMirror
             _host.Tell(stream.Target.Host, () => stream.Target.Finish(stream, end, _machine.Store.Deletions));
     }
 
-    private sealed class Feed(CopyStream stream, CopyScan scan)
+    private sealed class Feed(CopyStream stream, RangeCopy copy)
     {
         public CopyStream Stream => stream;
 
-        public CopyScan Scan => scan;
+        public RangeCopy Copy => copy;
 
         /// <summary>The child has not yet acknowledged the last batch.</summary>
         public bool IsSending { get; set; }
@@ -238,16 +262,5 @@ internal sealed class CopySource : IRecordMirror
         public bool WasScanned { get; set; }
 
         public long Keys { get; set; }
-
-        public long Steps { get; private set; }
-
-        /// <summary>Returns the number of bytes that the step has added to the batch.</summary>
-        public int Step(int keysMax)
-        {
-            var before = scan.PendingBytes;
-            scan.Step(keysMax);
-            Steps++;
-            return scan.PendingBytes - before;
-        }
     }
 }

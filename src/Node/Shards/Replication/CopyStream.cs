@@ -20,8 +20,14 @@ internal sealed class CopyStream(CopyTarget target, int place, ShardRange range)
     /// <summary>The source may still refuse the copy for lack of disk space.</summary>
     public bool MayBeRefused { get; init; }
 
-    /// <summary>The copy must not slow down for clients.</summary>
-    public bool HasDeadline { get; init; }
+    /// <summary>How many children copy the parent.</summary>
+    public required int Children { get; init; }
+
+    /// <summary>The child's part of the parent's slots.</summary>
+    public required double SlotShare { get; init; }
+
+    /// <summary>The source's estimate of the keys that it will send.</summary>
+    public long ExpectedKeys { get; set; }
 
     /// <summary>Either side may end a stream. The target then starts again, if it still needs a copy.</summary>
     public bool IsClosed => _isClosed;

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ShardStore.Engine;
 using ShardStore.Raft;
+using ShardStore.Storage.Background;
 
 namespace ShardStore.Node.Shards.Replication;
 
@@ -14,7 +15,7 @@ internal sealed class CopyTarget(ReplicaHost host, ReplicaGroup group)
     private (ShardRange Range, ImmutableArray<int> Parents)? _order;
     private Parent[] _parents = [];
     private CopyImport? _import;
-    private bool _isPlanned;
+    private ImmutableArray<ShardRange> _children = [];
     private bool _isDirty;
     private bool _isResetting;
     private volatile bool _isAwaited;
@@ -25,9 +26,6 @@ internal sealed class CopyTarget(ReplicaHost host, ReplicaGroup group)
 
     /// <summary>The parents may already be sealed, so the copy must be made at any cost.</summary>
     public bool IsCommitted { get; private set; }
-
-    /// <inheritdoc cref="CopyStream.HasDeadline"/>
-    public bool HasDeadline => IsCommitted || _isPlanned;
 
     /// <summary>A parent has stopped serving, so its clients wait for this copy. Any thread.</summary>
     public bool IsAwaited { get => _isAwaited; set => _isAwaited = value; }
@@ -44,8 +42,13 @@ internal sealed class CopyTarget(ReplicaHost host, ReplicaGroup group)
     private bool IsWanted => !group.Stopped && group.IsClosed && !group.IsBroken;
 
     /// <summary>May be called again with the same shards.</summary>
-    public void Start(ShardRange range, ImmutableArray<int> parents, bool isCommitted, bool isPlanned) =>
-        (_order, IsCommitted, _isPlanned) = ((range, parents), isCommitted, isPlanned);
+    public void Start(
+        ShardRange range, ImmutableArray<int> parents, bool isCommitted, ImmutableArray<ShardRange> children)
+    {
+        _order = (range, parents);
+        IsCommitted = isCommitted;
+        _children = children;
+    }
 
     /// <summary>The parents are gone. Unless the copy is complete, the store must come from another replica.</summary>
     public void GiveUp() => group.Applier.WhenFree(() =>
@@ -103,6 +106,7 @@ internal sealed class CopyTarget(ReplicaHost host, ReplicaGroup group)
             if (!IsCurrent(stream))
                 return;
             var import = _import!;
+            import.Expect(stream.Place, stream.ExpectedKeys);
             // The first write allocates the store's tables.
             var isQuick = _isDirty && batch.Bytes <= OnLoopBytesMax && group.Machine.Store.IsInMemory;
             _isDirty |= batch.Bytes > 0;
@@ -124,7 +128,7 @@ internal sealed class CopyTarget(ReplicaHost host, ReplicaGroup group)
             if (isQuick)
                 Done(Try(Work));
             else
-                group.Applier.RunInBackground(Work, Done, host.Background.RunBulk);
+                group.Applier.RunInBackground(Work, Done, RunNow);
         });
 
     /// <summary>The parent is sealed, and all its batches have been imported.</summary>
@@ -137,6 +141,8 @@ internal sealed class CopyTarget(ReplicaHost host, ReplicaGroup group)
             group.Machine.Store.Deletions.Inherit(Array.ConvertAll(_parents, static parent => parent.Deletions!));
         host.MarkDirty(group);
     }
+
+    private void RunNow(Action work, Action<Exception?> done) => host.Background.RunNow(WorkPriority.Copy, work, done);
 
     private static Exception? Try(Action work)
     {
@@ -169,10 +175,15 @@ internal sealed class CopyTarget(ReplicaHost host, ReplicaGroup group)
         (_isDirty, _import) = (false, new CopyImport(group.Machine.Store, parents.Length));
         // LINQ over value types is not precompiled, and compiling it here would stall the loop.
         _parents = new Parent[parents.Length];
+        var share = (range.LastSlot - range.FirstSlot + 1.0) / (_children[^1].LastSlot - _children[0].FirstSlot + 1);
         for (var place = 0; place < parents.Length; place++)
         {
-            _parents[place] = new Parent(
-                new CopyStream(this, place, range) { MayBeRefused = !IsCommitted, HasDeadline = HasDeadline });
+            _parents[place] = new Parent(new CopyStream(this, place, range)
+            {
+                MayBeRefused = !IsCommitted,
+                Children = _children.Length,
+                SlotShare = share,
+            });
         }
         foreach (var parent in _parents)
         {

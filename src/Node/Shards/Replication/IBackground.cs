@@ -1,3 +1,5 @@
+using ShardStore.Storage.Background;
+
 namespace ShardStore.Node.Shards.Replication;
 
 /// <summary>One of the methods of <see cref="IBackground"/>.</summary>
@@ -31,15 +33,22 @@ public interface IBackground
         });
     }
 
-    /// <summary>The same for work that nobody waits for: it gets what others leave of the processor.</summary>
-    void RunAtLeisure(Action work, Action<Exception?> done) => Run(work, done);
+    /// <summary>The same for a step of a few milliseconds that waits until the node has CPU to spare.</summary>
+    void RunWhenSpare(WorkPriority priority, Action work, Action<Exception?> done);
 
-    /// <summary>The same for work that may compute for seconds, and would starve the thread pool.</summary>
+    /// <summary>The same within the work of <see cref="RunTask"/>.</summary>
+    Task RunWhenSpareAsync(WorkPriority priority, Action work);
+
+    /// <summary>Whether such a step may run now. A step that keeps requests from a store asks before it takes the
+    /// store, and then uses <see cref="RunNow"/>.</summary>
+    bool TryAdmit(WorkPriority priority);
+
+    /// <summary>Runs a step that has been admitted, or that protects data or disk space.</summary>
+    void RunNow(WorkPriority priority, Action work, Action<Exception?> done);
+
+    /// <summary>The same as <see cref="Run"/> for work that may compute for seconds, and would starve the thread
+    /// pool.</summary>
     void RunLong(Action work, Action<Exception?> done) => Run(work, done);
-
-    /// <summary>The same for one of a long series of steps. It keeps its share of the processor on a busy node, but
-    /// requests run first.</summary>
-    void RunBulk(Action work, Action<Exception?> done) => Run(work, done);
 
     /// <summary>The same for a write that may hold large values, of which only a few may run at the same time.
     /// </summary>

@@ -85,7 +85,6 @@ public sealed class ReplicaHost : IShardLoop
     public SnapshotTraffic Snapshots { get; }
     internal LaggingFollowers Lagging { get; }
 
-    public CopyPace CopyPace { get; } = new();
     /// <summary>Must be set before the first shard is added.</summary>
     public IRequestServer Requests { get; set; } = null!;
     public WriteAdmission Admission { get; }

@@ -1,5 +1,6 @@
 using ShardStore.Raft;
 using ShardStore.Storage;
+using ShardStore.Storage.Background;
 using ShardStore.Storage.Log;
 
 namespace ShardStore.Node.Shards.Replication;
@@ -14,7 +15,7 @@ public sealed class SnapshotReceiver
     private const int ChunksAtOnceMax = 8;
 
     /// <summary>The content that is checked in one step, after which other background work gets its turn.</summary>
-    private const long CheckedBytesMax = 8 << 20;
+    private const long CheckedBytesMax = 1 << 20;
 
     private readonly ReplicaHost _host;
     private readonly ReplicaGroup _group;
@@ -282,7 +283,8 @@ public sealed class SnapshotReceiver
         (_files, _opened) = (null, null);
         if (!_group.Stopped && _group.Identity.Generation == _generation)
             return;
-        _host.Background.RunAtLeisure(
+        _host.Background.RunNow(
+            WorkPriority.Upkeep,
             () =>
             {
                 files?.Dispose();

@@ -1,6 +1,7 @@
 using System.Runtime.ExceptionServices;
 using ShardStore.Engine;
 using ShardStore.Storage;
+using ShardStore.Storage.Background;
 
 namespace ShardStore.Node.Shards.Replication;
 
@@ -78,9 +79,14 @@ internal sealed class StorageMaintenance(ReplicaHost host)
         if (chosen is null)
             _nextLookMicros = nowMicros + host.Options.InspectionMicros;
         // Compaction writes before it frees anything.
-        else if (host.Space.HasRoomFor(2 * chosen.Checkpoints.PendingBytes))
+        else if (host.Space.HasRoomFor(2 * chosen.Checkpoints.PendingBytes) && TryAdmit(chosen))
             RunSlice(chosen, chosen.Machine.Store.Maintenance!);
     }
+
+    /// <summary>What even a busy store would do protects disk space or a quota, and does not wait for spare CPU.
+    /// </summary>
+    private bool TryAdmit(ReplicaGroup group) =>
+        group.Machine.Store.Maintenance!.HasWork(isIdle: false) || host.Background.TryAdmit(WorkPriority.Upkeep);
 
     /// <summary>The groups take turns in the order of their ids, which wraps around.</summary>
     private ulong PlaceOf(ReplicaGroup group) => unchecked(group.Id - _lastGroup - 1);
@@ -128,7 +134,7 @@ internal sealed class StorageMaintenance(ReplicaHost host)
             _isRunning = false;
             if (failure is not null)
                 ExceptionDispatchInfo.Throw(failure);
-        });
+        }, (work, done) => host.Background.RunNow(WorkPriority.Upkeep, work, done));
     }
 
     /// <summary>The log is cleaned as a side effect of commits, so an idle node makes some. On a nearly full disk, they

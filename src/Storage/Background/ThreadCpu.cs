@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace ShardStore.Node.Hosting;
+namespace ShardStore.Storage.Background;
 
 /// <summary>CPU time of the calling thread, which .NET does not tell.</summary>
 public static partial class ThreadCpu
