@@ -28,14 +28,14 @@ public static class DurableFile
         RandomAccess.Write(file, bytes, 0);
     }
 
-    /// <summary>Like <see cref="Write"/>, for a directory that several processes write to. Only the owner and the group
-    /// can read the file. Returns false if it exists and may not be replaced.</summary>
+    /// <summary>Like <see cref="Write"/>, for a directory that several processes write to. Only the owner can read the
+    /// file. Returns false if it exists and may not be replaced.</summary>
     public static bool Publish(string path, ReadOnlySpan<byte> bytes, bool replaces)
     {
         string temporary = $"{path}.{Guid.NewGuid():N}{TemporarySuffix}";
         FileStreamOptions options = new() { Mode = FileMode.CreateNew, Access = FileAccess.Write, BufferSize = 0 };
         if (!OperatingSystem.IsWindows())
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         try
         {
             using (FileStream file = new(temporary, options))

@@ -79,6 +79,8 @@ public sealed class NodeDirectory : IDisposable
             FinalizedLevel = Identity?.FinalizedLevel ?? 0,
         };
         Store(bound);
+        // Releases before 1.6.0 created their files with the umask of the shell.
+        PrivateFiles.RestrictEntries(Path);
     }
 
     /// <summary>Records that the directory may hold the formats of <paramref name="level"/> from now on.</summary>
