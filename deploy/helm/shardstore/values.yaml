@@ -45,7 +45,7 @@ tls:
   extraNames: []
   extraIPs: []
 
-# These apply when the cluster is bootstrapped. Use ACL SETUSER to change users later.
+# A change in these Secrets applies to the whole cluster when the next Pod restarts.
 auth:
   # A Secret with password, metrics-username and metrics-password. Without it, the chart generates the passwords.
   existingSecret: ""

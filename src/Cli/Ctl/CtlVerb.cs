@@ -43,6 +43,7 @@ internal static class CtlVerb
         verb.Add(WhyCommand.Build(Open));
         verb.Add(DrainCommand.Build(Open));
         verb.Add(RemoveCommand.Build(Open));
+        verb.Add(BootstrapCommand.Build(Open));
         verb.Add(KeepClusterCommand.Build(Open));
         verb.Add(CanStopCommand.Build(Open));
         verb.Add(MaintenanceCommand.Build(Open));

@@ -10,13 +10,14 @@ namespace ShardStore.Cli.Settings;
 public static class AccessSettings
 {
     public static readonly Setting<string> PasswordFile = Path("password-file",
-        "File that contains the default user's password. It is applied to a new cluster, and to an existing one whose "
-        + "default user has no password. Use the same password on all nodes.")
+        "File that contains the default user's password. It is applied to a new cluster, and at a start after it has "
+        + "changed. Use the same password on all nodes.")
         with
     { DefaultWords = "none (no password is required)" };
 
     public static readonly Setting<string> UsersFile = Path("users-file",
-        "Redis ACL file that defines the users of a new cluster. Use the same file on all nodes.")
+        "Redis ACL file that defines the users of a new cluster. A later start applies the lines that have changed. "
+        + "Use the same file on all nodes.")
         with
     { DefaultWords = "none (only the default user exists)" };
 

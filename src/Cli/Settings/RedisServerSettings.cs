@@ -16,7 +16,7 @@ internal static class RedisServerSettings
         "Standalone port. It is opened on the address of the cluster port.");
 
     private static readonly Setting<string> RequirePass = new("requirepass", "password", "any text",
-        "Password of the default user, which replaces the stored one. Can also be set with SHARDSTORE_REQUIREPASS.",
+        "Password of the default user. A new one replaces the stored one. Can also be set with SHARDSTORE_REQUIREPASS.",
         text => new Parsed<string>(text))
     { DefaultWords = "the stored password, if there is one" };
 
@@ -84,9 +84,8 @@ internal static class RedisServerSettings
     {
         if (!redis.TryGet(RequirePass, out var password) || password.Length == 0)
             return access;
-        // As in Redis, the password applies at every start. Tools generate a new one and keep the volume.
         return access is { PasswordFile: null, UsersFile: null }
-            ? access with { Password = password, ResetUsers = true }
+            ? access with { Password = password }
             : throw new UsageException($"--{RequirePass.Name}: cannot be combined with "
                 + $"{AccessSettings.PasswordFile.Variable} or {AccessSettings.UsersFile.Variable}; remove one of them");
     }

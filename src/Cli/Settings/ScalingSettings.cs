@@ -30,7 +30,7 @@ public static class ScalingSettings
     private static readonly Setting<HostPort> s_rejoinVia = NodeSettings.WithSources(SettingKinds.OneHostPort(
         "rejoin-via",
         "If this node has lost its data, it joins again through this admin address and replaces the member with its "
-        + "id. With join, a new cluster then needs all initial nodes to start.") with
+        + "id.") with
     { DefaultWords = "none" });
 
     private static readonly Setting<string> s_zoneOfNode = SettingKinds.Host("kubernetes-zone-of",

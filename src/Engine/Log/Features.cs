@@ -28,6 +28,9 @@ public static class Features
     public static Feature Release16Check { get; } = new(
         CommandLevel.Release16, "Nodes of release 1.5.0 are rejected when they connect or open a data directory.");
 
+    public static Feature PeerAuthentication { get; } = new(
+        CommandLevel.Release16, "If the cluster has a password, nodes authenticate each other also without TLS.");
+
     public static Feature CompressedBacklog { get; } = new(
         CommandLevel.Release15, "A move compresses the log that was written while its checkpoint was sent.");
 

@@ -18,6 +18,9 @@ internal sealed partial class ClientFront(NodeCore core, ILogger logger)
 {
     public ILogger AuditLogger { get; init; } = NullLogger.Instance;
 
+    /// <summary>The node's data directory. A simulated node has none.</summary>
+    public string? Directory { get; init; }
+
     public ServerState Create(RespServerOptions clients, AccessOptions access)
     {
         clients = clients with
@@ -26,7 +29,10 @@ internal sealed partial class ClientFront(NodeCore core, ILogger logger)
             Crossings = core.Crossings,
             Inventory = new KeyInventoryScanner(core.Hosts).GetAsync,
             ClusterParameters = new ClusterParameters(core.Metadata, logger),
-            Users = new UserDirectory(core.Metadata, access, AllCommands.Table, logger) { Audit = NewAuditLog() },
+            Users = new UserDirectory(core.Metadata, access, AllCommands.Table, logger, Directory)
+            {
+                Audit = NewAuditLog(),
+            },
             Scripts = new ScriptDirectory(core.Metadata, logger),
             Gateway = core.Gateway,
             Tenants = core.Hosts.Tenants,

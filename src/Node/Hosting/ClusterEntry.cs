@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
+using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Interfaces.Admin;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Node.Network.Transport;
@@ -106,5 +107,8 @@ internal static class ClusterEntry
     private static ClusterMembership MembershipOf(EntryView entry) => new(
         entry.ClusterId, entry.Number, 0,
         [.. entry.Members.Where(member => member.Number != entry.Number)
-            .Select(member => new PeerAddress(member.Number, member.Name, member.PeerHost, member.PeerPort))]);
+            .Select(member => new PeerAddress(member.Number, member.Name, member.PeerHost, member.PeerPort))])
+    {
+        Secret = entry.PeerSecret is { } key ? new PeerSecret(key, IsRequired: true, IsDistributed: false) : null,
+    };
 }

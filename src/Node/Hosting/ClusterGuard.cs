@@ -6,8 +6,9 @@ using ShardStore.Node.Network.Transport;
 namespace ShardStore.Node.Hosting;
 
 /// <summary>Keeps initial nodes that have lost their data from silently replacing their cluster by an empty one. A
-/// node without a cluster connects to no peer until it has asked the other initial nodes. If the survivors were down
-/// at that time, the new cluster is suspended when one of them returns. Thread-safe.</summary>
+/// node without a cluster connects to no peer until it has asked the other initial nodes, and bootstraps only once all
+/// have answered. If an operator overrides that, the new cluster is suspended when a survivor of an older one returns.
+/// Thread-safe.</summary>
 /// <param name="directory">The node's data directory.</param>
 /// <param name="self">Who this node is.</param>
 /// <param name="transport">Asks a peer before it is accepted.</param>
@@ -25,6 +26,7 @@ internal sealed class ClusterGuard(
     private volatile ClusterConflict? _second;
     private volatile ClusterConflict? _suspension;
     private volatile bool _mayBootstrap;
+    private volatile int[] _answered = [];
 
     // Voters of an earlier release, which may have a cluster in their log without knowing it. An empty node connects
     // only to them, so that every majority includes one, and it votes for no shorter log than its own.
@@ -37,7 +39,11 @@ internal sealed class ClusterGuard(
 
     public ClusterClaim Claim => _members.Cluster with { OlderNodes = _older.Nodes };
 
+    /// <summary>No initial node has answered for an existing cluster.</summary>
     public bool MayBootstrap => _mayBootstrap;
+
+    /// <summary>The initial nodes that did not answer when they were last asked, and so may hold a cluster.</summary>
+    public IEnumerable<int> Silent => Enumerable.Range(1, self.NodeCount).Except([self.Number, .. _answered]);
 
     /// <summary>An initial node that has not joined may still turn out to belong to an older cluster.</summary>
     public bool IsComplete => _members.Cluster.IsComplete;
@@ -62,6 +68,8 @@ internal sealed class ClusterGuard(
     public PeerAnswer[] CheckBootstrap(IReadOnlyList<PeerAnswer> answers)
     {
         _mayBootstrap = !answers.Any(answer => answer.HasCluster);
+        _answered = [.. answers.Where(answer => !answer.HasCluster && answer.Greeting.ClusterId == self.ClusterId)
+            .Select(answer => answer.Greeting.Node)];
         var voters = self.ControlPlane == ControlPlaneKind.Builtin
             ? BootstrapLayout.MetaVotersMax : OrderGroup.InitialVotersMax;
         _unprovenDisks = [.. answers

@@ -14,6 +14,9 @@ namespace ShardStore.Node.Hosting;
 public sealed partial record ClusterMembership(
     string ClusterId, int Number, int NodeCount, ImmutableArray<PeerAddress> Peers)
 {
+    /// <summary>What the cluster has given to a node that has just joined it.</summary>
+    public PeerSecret? Secret { get; init; }
+
     public ControlPlaneKind ControlPlane => ControlPlaneKinds.Of(ClusterId);
 
     /// <param name="options">The node's settings.</param>

@@ -27,7 +27,8 @@ internal static partial class ControllerLog
     public static partial void FoundersMissing(ILogger logger, string reason);
 
     [LoggerMessage(EventId = 4030, Level = LogLevel.Information,
-        Message = "Waiting for other initial nodes to bootstrap the cluster; there is no connection to {Addresses}")]
+        Message = "Waiting for other initial nodes to bootstrap the cluster; there is no connection to {Addresses}. "
+            + "If they will not start and hold no data, run `shardstore ctl bootstrap` against this node")]
     public static partial void AwaitingInitialNodes(ILogger logger, string addresses);
 
     [LoggerMessage(EventId = 4031, Level = LogLevel.Warning,

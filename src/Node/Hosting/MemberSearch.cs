@@ -127,7 +127,7 @@ internal sealed class MemberSearch(
     {
         if (answers.Find(answer => answer.Rejection == PeerGreeting.LostRefusal) is { } survivor)
             return $"{survivor.Greeting.Name} rejects this node: {survivor.Rejection}";
-        var against = guard.IsEmpty && IsConclusive(answers, listed) ? guard.CheckBootstrap(answers) : [];
+        var against = guard.IsEmpty ? guard.CheckBootstrap(answers) : [];
         if (against.Length > 0)
             return IsForeign(against[0]) ? Mismatch(against[0].Greeting.ClusterId) : Rejection(against);
         // Empty nodes that find this node's cluster exit themselves.
@@ -135,11 +135,6 @@ internal sealed class MemberSearch(
             IsForeign(answer) && listed.Contains(answer.Address) && (answer.HasCluster || guard.IsEmpty))];
         return 2 * foreign.Length > listed.Length ? Mismatch(foreign[0].Greeting.ClusterId) : null;
     }
-
-    /// <summary>A node that expects to lose its data does not assume that a silent initial node is empty.</summary>
-    private bool IsConclusive(List<PeerAnswer> answers, HostPort[] listed) => options.Scaling.RejoinVia is null
-        || answers.Exists(answer => answer.HasCluster)
-        || (listed.Length >= self.NodeCount - 1 && listed.All(at => answers.Exists(answer => answer.Address == at)));
 
     /// <summary>The cluster that this node's settings describe exists, and does not accept it as that initial node.
     /// </summary>

@@ -19,6 +19,7 @@ internal sealed class MembershipReports
 
     private readonly NodeCore _core;
     private readonly Members _members;
+    private readonly ClusterGuard _guard;
     private readonly ILogger _logger;
     private readonly ElectionWatch _elections = new();
     private long _nextLookMicros;
@@ -26,9 +27,9 @@ internal sealed class MembershipReports
     private string _logged = "";
 
     /// <summary>The node has read its own disk by now, and has not talked to any other.</summary>
-    public MembershipReports(NodeCore core, Members members, NodeOptions options, ILogger logger)
+    public MembershipReports(NodeCore core, Members members, ClusterGuard guard, NodeOptions options, ILogger logger)
     {
-        (_core, _members, _logger) = (core, members, logger);
+        (_core, _members, _guard, _logger) = (core, members, guard, logger);
         var state = core.Meta.State;
         // The log shows an earlier start also where none of its entries is known to be committed yet.
         if (core.Hosts.First.Group(BootstrapLayout.MetaGroup)!.Raft.LastIndex.Value > 0)
@@ -46,7 +47,7 @@ internal sealed class MembershipReports
         if (nowMicros < _nextLookMicros)
             return;
         _nextLookMicros = nowMicros + LookMicros;
-        LogAwaited([.. _core.Bootstrap.Awaited], nowMicros);
+        LogAwaited(_guard.IsEmpty ? [.. _core.Bootstrap.Awaited.Union(_guard.Silent)] : [], nowMicros);
         if (_elections.Look(_core.Meta.State, _core.Hosts.First.Clock.WallMs) is { } elections && _core.Meta.IsLeader)
             _core.Teller.Tell(elections);
     }

@@ -88,6 +88,29 @@ public sealed class NodeAdminSource : IAdminSource
 
     public Task KeepClusterAsync() => _node.Guard.KeepAsync();
 
+    public string? PeerSecret => _node.Credentials.Secret?.Key;
+
+    public async Task<bool> ForceBootstrapAsync(CancellationToken cancellation)
+    {
+        var (core, deadline) = (_node.Core, Clock.MonotonicMicros + (long)ProposeTimeout.TotalMicroseconds);
+        try
+        {
+            while (await _node.Loops.AskFirstAsync(
+                () => core.Bootstrap.IsForced = core.Meta.State.Cluster is null, AskTimeout, cancellation))
+            {
+                if (Clock.MonotonicMicros > deadline)
+                    return false;
+                await Task.Delay(ProposePause, cancellation);
+            }
+            return true;
+        }
+        finally
+        {
+            // A request that has failed must not take effect when the operator no longer expects it.
+            core.Hosts.First.Post(() => core.Bootstrap.IsForced = false);
+        }
+    }
+
     public bool IsReachable(int node) => _node.Core.Routing.IsReachable(node);
 
     public async Task<MetaView> ViewAsync(CancellationToken cancellation)

@@ -56,11 +56,7 @@ public sealed class NodeRuntime : IAsyncDisposable
         var live = new LiveSettings(new KeyEvents(), new MemoryLimit()) { Log = environment.LogLevel };
         var streams = NewStreams();
         var inbox = new PeerInbox(mailboxes, Telemetry, Clock) { Streams = streams };
-        var peers = _parts.Transport with
-        {
-            Tls = options.Tls.Peers == TlsDemand.No ? null : new TlsPeers(tls!),
-            FinalizedLevel = () => directory.Identity?.FinalizedLevel ?? 0,
-        };
+        var peers = NewTransportOptions();
         _routes = NewRouter(peers, inbox);
         Transport = new TcpPeerTransport(peers, _routes, Feed, Logger, events);
         _routes.Attach(Transport.ForLoop());
@@ -99,14 +95,18 @@ public sealed class NodeRuntime : IAsyncDisposable
             Tls = options.Tls.Listen is { } listen ? new TlsClients(tls!, listen) : null,
         };
         var audit = environment.Loggers.CreateLogger($"{AuditLog.Category}.{options.Id}");
-        var server = new ClientFront(Core, Logger) { AuditLogger = audit }.Create(clients, options.Access);
+        var front = new ClientFront(Core, Logger) { AuditLogger = audit, Directory = options.Dir };
+        var server = front.Create(clients, options.Access);
         Resp = new RespServer(server, events, environment.Loggers.CreateLogger<RespServer>());
         inbox.Relay = Resp.State.Options.Relay;
+        Transport.Credentials = Credentials = new PeerCredentials(options.Dir, identity.ClusterId, server.Users);
+        SecretKeeper = new PeerSecretKeeper(Core.Metadata, Credentials);
+        ChangedOptions = new ChangedOptions(this);
         LoadRecoveredState();
         Departure = new NodeDeparture(Core, server, identity.Number);
         _startedMs = NowMs;
         new NodeWiring(this, Logger, () => Stalls.IsWarm).Connect();
-        Core.Hosts.First.Ticked += new MembershipReports(Core, _members, options, Logger).Tick;
+        Core.Hosts.First.Ticked += new MembershipReports(Core, _members, Guard, options, Logger).Tick;
         Core.Meta.Machine.Changed += OnMetadataChanged;
     }
 
@@ -137,6 +137,9 @@ public sealed class NodeRuntime : IAsyncDisposable
 
     internal NodeDeparture Departure { get; }
     internal ClusterGuard Guard { get; }
+    internal PeerCredentials Credentials { get; }
+    internal PeerSecretKeeper SecretKeeper { get; }
+    internal ChangedOptions ChangedOptions { get; }
     internal LostNodeFence Fence { get; }
     internal NodeEnvironment Environment { get; }
     internal ILogger Logger { get; }
@@ -214,6 +217,12 @@ public sealed class NodeRuntime : IAsyncDisposable
     private bool SendStream(int node, ReadOnlySpan<byte> bytes) =>
         _routes.TunnelTo(node)?.TrySend(TunnelPacket.Bulk, PeerStreams.Channel, bytes)
         ?? Transport.SendStream(node, bytes);
+
+    private TransportOptions NewTransportOptions() => _parts.Transport with
+    {
+        Tls = Options.Tls.Peers == TlsDemand.No ? null : new TlsPeers(Tls!),
+        FinalizedLevel = () => Directory.Identity?.FinalizedLevel ?? 0,
+    };
 
     private PeerRouter NewRouter(TransportOptions peers, PeerInbox inbox)
     {
@@ -297,6 +306,7 @@ public sealed class NodeRuntime : IAsyncDisposable
         _recovered.Read(Core.Meta);
         _members.Note(Core.Meta.State);
         Guard.Note(Core.Meta.State);
+        NoteCredentials(Core.Meta.State);
         foreach (var batch in Environment.History.Concat(Core.Meta.Machine.ReadHistory()))
             Loads.TryMerge(batch, out _);
     }
@@ -305,12 +315,20 @@ public sealed class NodeRuntime : IAsyncDisposable
     internal void UpdatePeers()
     {
         Guard.Note(Core.Meta.State);
+        NoteCredentials(Core.Meta.State);
         _members.Update(Core.Meta.State);
         Clock.HasOthers = !Peers.IsEmpty;
         // A peer of an earlier release may have accepted this node before it had recovered its own records.
         var self = new PeerGreeting(Identity.Number, Options.Id, Identity.ClusterId, Directory.Identity!.DiskId);
         if (self.LostDataRefusal(Transport.RecordOf(self.Node)) is { } refusal)
             OnFatal(new IOException(refusal));
+    }
+
+    private void NoteCredentials(MetaState state)
+    {
+        var isAlone = Guard.IsComplete && _recovered.NodesOf(state).All(node => node.Number == Identity.Number);
+        Credentials.Note(state, Guard.IsEmpty, isAlone);
+        SecretKeeper.Wake();
     }
 
     internal void OnFatal(Exception failure)
@@ -346,7 +364,7 @@ public sealed class NodeRuntime : IAsyncDisposable
     private void OnMetadataChanged(MetaCommand? command)
     {
         if (command is null or FoundCluster or ReportNode or AdmitNode or ReplaceNode or RemoveNode or RecoverCluster
-            or SetScaling)
+            or SetScaling or FinalizeUpgrade or SetPeerSecret)
             UpdatePeers();
     }
 }

@@ -77,6 +77,8 @@ internal static class NodeStartup
             var files = options.Tls with { Names = [options.Id, options.PeerAnnounce.Host] };
             tls = TlsStore.Open(files, logger);
             directory.Bind(new NodeIdentity(identity.ClusterId, options.Id, (ulong)identity.Number));
+            if (identity.Secret is { } secret)
+                PeerCredentials.Write(options.Dir, secret);
             LostNodeFence.CheckDirectory(options.Dir, directory.Identity!.DiskId);
             if (RecoveryOrder.Read(options.Dir) is { } order)
             {

@@ -19,6 +19,7 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
     private Task _archiving = Task.CompletedTask;
     private Task _searching = Task.CompletedTask;
     private Task _fencing = Task.CompletedTask;
+    private Task _configuring = Task.CompletedTask;
 
     public Task Controller { get; private set; } = Task.CompletedTask;
 
@@ -26,7 +27,7 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
     public Task PeerListener { get; private set; } = Task.CompletedTask;
 
     private bool CanServe => node.HasLeaders() && node.Resp.State.Users.IsCurrent && node.Search.HasSearched
-        && node.Fence.HasAsked && !node.Core.Backup.IsFencePending;
+        && node.Fence.HasAsked && !node.Core.Backup.IsFencePending && node.ChangedOptions.IsApplied;
 
     public void Start()
     {
@@ -40,6 +41,11 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
             () => BackupStart.RunConfiguredAsync(node.AdminSource!, () => CanServe, stop), node.Logger, stop);
         _fencing = BackgroundLoop.RestartOnFailureAsync(
             "the check for lost nodes", () => node.Fence.RunAsync(stop), node.Logger, stop);
+        _configuring = Task.WhenAll(
+            BackgroundLoop.RestartOnFailureAsync(
+                "the peer secret", () => node.SecretKeeper.RunAsync(stop), node.Logger, stop),
+            BackgroundLoop.RestartOnFailureAsync(
+                "the changed options", () => node.ChangedOptions.RunAsync(stop), node.Logger, stop));
         _searching = BackgroundLoop.RestartOnFailureAsync(
             "member discovery",
             () => node.Search.RunAsync(() => node.Peers, () => node.Core.Hosts.First.Post(node.UpdatePeers), stop),
@@ -54,6 +60,7 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
         await _serving;
         await _searching;
         await _fencing;
+        await _configuring;
     }
 
     /// <summary>Also waits for the tasks that start the backup and open the stores.</summary>

@@ -39,7 +39,8 @@ internal sealed class NodeWiring(NodeRuntime node, ILogger logger, Func<bool> is
 
     private void ConnectGuard(ClusterGuard guard)
     {
-        Core.Bootstrap.MayCreate = () => guard.MayBootstrap;
+        Core.Bootstrap.MayCreate = () => guard.MayBootstrap
+            && (Core.Bootstrap.IsForced || !guard.Silent.Union(Core.Bootstrap.Awaited).Any());
         guard.Changed += () => FollowConflict(guard);
         FollowConflict(guard);
     }

@@ -20,6 +20,7 @@ internal sealed class ApiWalkthrough(TestCluster cluster, ApiRecorder api)
             cluster.Apply(new ReportNode(node with { Level = CommandLevel.Automatic }));
         cluster.Pass(180, heard: [1, 2, 3, 4]);
         cluster.Decide();
+        api.Declare(Post, "cluster/bootstrap", body: null, response: null);
         await api.CallAsync(Post, "/api/v1/cluster/keep");
         await LoadAsync();
         await MovesAsync();

@@ -89,6 +89,8 @@ internal sealed class TestSource(TestCluster cluster, int node) : IAdminSource
     public Task<string?> StoreParametersAsync(IReadOnlyList<KeyValuePair<string, string>> pairs) =>
         throw new NotSupportedException();
 
+    public Task<bool> ForceBootstrapAsync(CancellationToken cancellation) => throw new NotSupportedException();
+
     public Task KeepClusterAsync()
     {
         Conflict = null;

@@ -31,6 +31,9 @@ internal sealed class InitialNodes(ControlPlaneKind plane, bool usesFile) : IAsy
     /// <summary>Stopping a node has the effect of killing it.</summary>
     public bool StopsAbruptly { get; init; }
 
+    /// <summary>Changes the options of a node, by its number.</summary>
+    public Func<int, NodeOptions, NodeOptions> Configure { get; set; } = (_, options) => options;
+
     public NodeRuntime this[int node] => _running[node];
 
     public static Task UntilAsync(Func<bool> isSo, string what) => Waiting.UntilAsync(isSo, s_patience, () => what);
@@ -42,13 +45,22 @@ internal sealed class InitialNodes(ControlPlaneKind plane, bool usesFile) : IAsy
         foreach (var node in nodes)
         {
             Exits.TryRemove(node, out _);
-            _running[node] = await NodeRuntime.StartAsync(OptionsOf(node, disk), new NodeEnvironment
+            _running[node] = await NodeRuntime.StartAsync(Configure(node, OptionsOf(node, disk)), new NodeEnvironment
             {
                 Loggers = NullLoggerFactory.Instance,
                 Killed = new CancellationToken(canceled: StopsAbruptly),
                 OnFatal = (reason, _) => Exits[node] = reason,
             });
         }
+    }
+
+    /// <summary>Starts only some of the initial nodes, and makes them bootstrap a cluster.</summary>
+    public async Task BootstrapAsync(string disk, params int[] nodes)
+    {
+        await StartAsync(disk, nodes);
+        await Waiting.UntilAsync(
+            () => this[nodes[0]].AdminSource!.ForceBootstrapAsync(default), s_patience, () => "there is no cluster");
+        await UntilJoinedAsync(nodes);
     }
 
     public Task StopAsync(params int[] nodes) => Task.WhenAll(nodes.Select(

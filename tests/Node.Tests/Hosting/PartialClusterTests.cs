@@ -13,8 +13,7 @@ public sealed class PartialClusterTests
     public async Task A_late_initial_node_counts_as_down_and_joins_although_it_cannot_reach_the_controller()
     {
         await using var nodes = new InitialNodes(ControlPlaneKind.DotNext, usesFile: false) { StopsAbruptly = true };
-        await nodes.StartAsync("disk", 1, 2);
-        await nodes.UntilJoinedAsync(1, 2);
+        await nodes.BootstrapAsync("disk", 1, 2);
         await UntilAsync(() => Shows(nodes, 1, "nodes", "node-3"), "the third node is not listed");
         Assert.True(Shows(nodes, 1, "alerts", "node-3 is an initial node and has not joined the cluster"));
         Assert.False(nodes[1].Guard.IsComplete);

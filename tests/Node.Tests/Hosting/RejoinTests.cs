@@ -50,7 +50,7 @@ public sealed class RejoinTests
         nodes.Start(2, 3);
         await nodes.UntilAsync(
             () => nodes[2]?.Search.HasSearched == true && nodes[3]?.Search.HasSearched == true, "nobody has searched");
-        Assert.False(nodes[2]!.Guard.MayBootstrap || nodes[3]!.Guard.MayBootstrap);
+        Assert.False(nodes[2]!.Core.Bootstrap.MayCreate() || nodes[3]!.Core.Bootstrap.MayCreate());
 
         await nodes.StopAsync(3);
         nodes.Start(1);

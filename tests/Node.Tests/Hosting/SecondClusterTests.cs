@@ -4,6 +4,7 @@ using ShardStore.Node.Hosting;
 using ShardStore.Node.Network.Transport;
 using ShardStore.Node.Tests.Transport;
 using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
 using static ShardStore.Node.Tests.Hosting.InitialNodes;
 
 namespace ShardStore.Node.Tests.Hosting;
@@ -42,6 +43,25 @@ public sealed class SecondClusterTests
         Assert.Empty(nodes.Exits);
     }
 
+    [Theory]
+    [InlineData(ControlPlaneKind.DotNext)]
+    [InlineData(ControlPlaneKind.Builtin)]
+    public async Task They_wait_for_the_third_node_until_an_operator_bootstraps_without_it(ControlPlaneKind plane)
+    {
+        await using var nodes = new InitialNodes(plane, usesFile: false);
+        await nodes.StartAsync("new", 2, 3);
+        await UntilAsync(() => nodes[2].Resp.State.Users.IsCurrent && nodes[3].Resp.State.Users.IsCurrent, "no leader");
+        await Waiting.LastAsync(TimeSpan.FromSeconds(1));
+        Assert.All((int[])[2, 3], node => Assert.Empty(nodes[node].Core.Routing.Map.Shards));
+        Assert.Contains("run ctl bootstrap", (await nodes.AdminAsync(2, HttpMethod.Get, "/api/v1/cluster")).Text);
+
+        var follower = nodes[nodes[2].Core.Meta.IsLeader ? 3 : 2];
+        string[] command = ["ctl", "--admin", $"http://{follower.Options.AdminListen}", "bootstrap"];
+        Assert.Contains("is bootstrapped", (await InProcessCommand.RunAsync(command)).Checked());
+        await nodes.ExpectAsync(2, "set k new", "OK");
+        Assert.Contains("has already been bootstrapped", (await InProcessCommand.RunAsync(command)).Errors);
+    }
+
     [Fact]
     public async Task A_survivor_that_sends_no_claim_prevents_the_bootstrap_or_suspends_the_new_cluster()
     {
@@ -53,8 +73,7 @@ public sealed class SecondClusterTests
             Assert.Contains("1 of 2 members reject this node: n2 has lost its data", nodes.Exits[2]);
             await nodes.StopAsync(2, 3);
         }
-        await nodes.StartAsync("new", 2, 3);
-        await nodes.UntilJoinedAsync(2, 3);
+        await nodes.BootstrapAsync("new", 2, 3);
         await using (await StartEarlierReleaseAsync(nodes))
             await AssertSuspendedAsync(nodes, 2, 3);
     }
@@ -63,8 +82,7 @@ public sealed class SecondClusterTests
     public async Task A_new_cluster_does_not_connect_to_an_earlier_release_that_may_not_have_recovered_yet()
     {
         await using var nodes = new InitialNodes(ControlPlaneKind.Builtin, usesFile: false);
-        await nodes.StartAsync("new", 2, 3);
-        await nodes.UntilJoinedAsync(2, 3);
+        await nodes.BootstrapAsync("new", 2, 3);
         await using var survivor = await StartEarlierReleaseAsync(nodes);
         survivor.RecordOf = _ => null;
         survivor.SetPeers([new PeerAddress(2, "n2", "127.0.0.1", nodes.PeerEndPoint(2).Port)]);
@@ -142,12 +160,10 @@ public sealed class SecondClusterTests
     public async Task Two_clusters_do_not_connect_through_nodes_that_have_no_record_of_each_other()
     {
         await using var nodes = new InitialNodes(ControlPlaneKind.Builtin, usesFile: false);
-        await nodes.StartAsync("old", 1, 2);
-        await nodes.UntilJoinedAsync(1, 2);
+        await nodes.BootstrapAsync("old", 1, 2);
         await nodes.ExpectAsync(1, "set k old", "OK");
         await nodes.StopAsync(1, 2);
-        await nodes.StartAsync("new", 2, 3);
-        await nodes.UntilJoinedAsync(2, 3);
+        await nodes.BootstrapAsync("new", 2, 3);
         await nodes.StartAsync("old", 1);
         await AssertSuspendedAsync(nodes, 2, 3);
         await UntilAsync(() => nodes[1].Guard.Conflict is not null, "the survivor has noticed nothing");
@@ -167,8 +183,7 @@ public sealed class SecondClusterTests
         await StartOldClusterAsync(nodes);
         await nodes.StopAsync(1, 2, 3);
         nodes.Host = newHost;
-        await nodes.StartAsync("new", 2, 3);
-        await nodes.UntilJoinedAsync(2, 3);
+        await nodes.BootstrapAsync("new", 2, 3);
         await nodes.ExpectAsync(2, "set k new", "OK");
     }
 

@@ -35,7 +35,7 @@ public sealed class UserFileSyncTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_password_file_that_is_added_later_is_applied_and_a_changed_one_gets_a_warning()
+    public async Task A_new_or_changed_password_file_is_applied_and_an_unchanged_one_is_not()
     {
         await RestartAsync(new AccessOptions());
         Assert.Equal("+OK", await CallAsync("acl setuser watcher on >w +ping"));
@@ -46,8 +46,47 @@ public sealed class UserFileSyncTests : IAsyncLifetime
         await _log.Until("all nodes now require a login");
 
         await RestartAsync(new AccessOptions { PasswordFile = Write("other") });
+        Assert.StartsWith("-WRONGPASS", await CallAsync("auth secret"));
+        Assert.Equal("+OK +OK +OK", await CallAsync("auth watcher w", "auth other", "config set requirepass later"));
+
+        await RestartAsync(new AccessOptions());
+        await RestartAsync(new AccessOptions { PasswordFile = Write("other") });
         Assert.Contains("restart one node with --reset-users", await _log.Until("differ from --password-file"));
-        Assert.Equal("+OK", await CallAsync("auth secret"));
+        Assert.Equal("+OK", await CallAsync("auth later"));
+    }
+
+    [Fact]
+    public async Task Only_the_changed_lines_of_a_users_file_are_applied()
+    {
+        const string kept = "user kept on >k +ping\n";
+        await RestartAsync(new AccessOptions
+        {
+            UsersFile = Write($"{kept}user default on >d +@all\nuser changed on >old\nuser removed on >r"),
+        });
+        Assert.Equal("+OK +OK +OK", await CallAsync("auth d", "acl setuser kept >more", "acl setuser other on"));
+
+        await RestartAsync(new AccessOptions { UsersFile = Write($"{kept}user changed on >new\nuser added on >a") });
+        Assert.Equal($"{NoLogin} +OK +OK", await CallAsync("ping", "auth kept more", "auth changed new"));
+        Assert.StartsWith("-WRONGPASS", await CallAsync("auth changed old"));
+        Assert.Equal(
+            "+OK [\"added\", \"changed\", \"default\", \"kept\", \"other\"]", await CallAsync("auth d", "acl users"));
+    }
+
+    [Fact]
+    public async Task Only_the_changed_options_of_redis_server_replace_what_CONFIG_SET_has_stored()
+    {
+        await RestartAsync(new AccessOptions { Password = "first" }, maxMemory: "100mb");
+        Assert.Equal("+OK +OK +OK", await CallAsync(
+            "auth first", "config set maxmemory 10000000 maxmemory-policy allkeys-lru", "config set requirepass set"));
+
+        await RestartAsync(new AccessOptions { Password = "first" }, maxMemory: "100mb");
+        Assert.Equal("+OK [\"maxmemory\", \"10000000\"]", await CallAsync("auth set", "config get maxmemory"));
+        await _log.Until("--maxmemory 100mb has no effect");
+
+        await RestartAsync(new AccessOptions { Password = "second" }, maxMemory: "500mb");
+        Assert.Equal(
+            "+OK [\"maxmemory\", \"524288000\"] [\"maxmemory-policy\", \"allkeys-lru\"]",
+            await CallAsync("auth second", "config get maxmemory", "config get maxmemory-policy"));
     }
 
     [Fact]
@@ -62,7 +101,7 @@ public sealed class UserFileSyncTests : IAsyncLifetime
 
         await RestartAsync(new AccessOptions { UsersFile = Write("user default off\nuser admin on >a ~* +@all") });
         Assert.Equal($"{NoLogin} +OK +OK", await CallAsync("ping", "auth admin a", "auth watcher w"));
-        await _log.Until("for: default, watcher.");
+        await _log.Until("for: watcher.");
     }
 
     [Fact]
@@ -113,14 +152,16 @@ public sealed class UserFileSyncTests : IAsyncLifetime
         _node = null;
     }
 
-    private async Task RestartAsync(AccessOptions access)
+    private async Task RestartAsync(AccessOptions access, string? maxMemory = null)
     {
         await StopAsync();
         _log = new TestPeer.LineLogger();
         var options = TestCluster.OptionsOf("n1", _folder.CreateSubdirectory("n1").FullName) with { Access = access };
+        if (maxMemory is not null)
+            options = options with { Parameters = new Dictionary<string, string> { ["maxmemory"] = maxMemory } };
         _node = await NodeRuntime.StartAsync(options, _failures.Environment with { Loggers = new OneLogger(_log) });
         var began = Stopwatch.GetTimestamp();
-        while (!_node.IsReady() || !_node.Resp.State.Users.IsCurrent)
+        while (!_node.IsReady() || !_node.Resp.State.Users.IsCurrent || !_node.ChangedOptions.IsApplied)
         {
             Assert.True(Stopwatch.GetElapsedTime(began) < TimeSpan.FromSeconds(60), string.Join('\n', _log.Lines));
             await Task.Delay(20);

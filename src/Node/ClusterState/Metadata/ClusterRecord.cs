@@ -63,6 +63,9 @@ public sealed record ClusterRecord(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ScalingRecord? Scaling { get; init; }
 
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public PeerSecret? PeerSecret { get; init; }
+
     /// <summary>Null until the first change stream is created.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public Engine.ChangeCatalog? Changes { get; init; }

@@ -33,6 +33,7 @@ namespace ShardStore.Node.ClusterState.Metadata;
 [JsonDerivedType(typeof(VetoRecommendation), "veto")]
 [JsonDerivedType(typeof(JudgeRecommendation), "judge")]
 [JsonDerivedType(typeof(SetUsers), "users")]
+[JsonDerivedType(typeof(SetPeerSecret), "peer-secret")]
 [JsonDerivedType(typeof(SetReplicaCount), "replica-count")]
 [JsonDerivedType(typeof(SetMaintenance), "maintenance")]
 [JsonDerivedType(typeof(StartReshard), "reshard")]

@@ -82,7 +82,7 @@ public sealed class MetaStateMachine : IGroupMachine
         command is not (AppendHistory or RecordEvent or SetPolicy or LoadModel or MoveModel or NoteProposals
             or ApproveRecommendation or KeepApproval or EndApproval or VetoRecommendation or JudgeRecommendation
             or SetLearning or SetUsers or ScriptChange or NoteCrossings or EnableSplits or SetParameters
-            or SetBackup);
+            or SetBackup or SetPeerSecret);
 
     private MetaResult ApplyCommand(MetaCommand command)
     {
@@ -123,6 +123,7 @@ public sealed class MetaStateMachine : IGroupMachine
             SetLearning learning => Set(learning),
             SetParameters parameters => Set(parameters),
             SetUsers users => Set(users),
+            SetPeerSecret peers => Set(peers.Secret),
             ScriptChange scripts => ScriptState.Apply(Change, scripts),
             NoteProposals proposals => RecommendationLedger.Note(Change, proposals),
             ApproveRecommendation approve => RecommendationLedger.Approve(Change, approve),
@@ -205,6 +206,12 @@ public sealed class MetaStateMachine : IGroupMachine
             ParametersVersion = cluster.ParametersVersion + 1,
         });
         return new MetaResult(true, "", cluster.ParametersVersion + 1);
+    }
+
+    private MetaResult Set(PeerSecret secret)
+    {
+        Set(State.Cluster! with { PeerSecret = State.Cluster.PeerSecret?.Merge(secret) ?? secret });
+        return MetaResult.Success;
     }
 
     private MetaResult Set(SetBackup backup)

@@ -17,8 +17,8 @@ public sealed class ClusterBootstrap(
     private const long AskMicros = 100_000;
     private const long RetryMicros = 500_000;
 
-    /// <summary>How long to wait for the zones of all initial nodes. A majority is enough to start a cluster, and the
-    /// planner spreads the replicas over the zones later.</summary>
+    /// <summary>How long to wait for the zones of all initial nodes. Without them, the planner spreads the replicas
+    /// over the zones later.</summary>
     private const long ZonePatienceMicros = 10_000_000;
 
     /// <summary>How long to wait for the releases of the connected nodes.</summary>
@@ -43,6 +43,9 @@ public sealed class ClusterBootstrap(
     /// <summary>False while an initial node may belong to an existing cluster.</summary>
     public Func<bool> MayCreate { get; set; } = () => true;
 
+    /// <summary>An operator has asked this node to bootstrap the cluster without the missing initial nodes.</summary>
+    public bool IsForced { get; set; }
+
     /// <summary>The initial nodes that this node has no connection to, while there is no cluster yet.</summary>
     public IEnumerable<int> Awaited => meta.State.Cluster is null
         ? Others.Where(node => host.Transport.Link(node) is not { Connected: true })
@@ -61,7 +64,7 @@ public sealed class ClusterBootstrap(
             Propose(new RegisterAbsentNodes(DefaultZone));
         else if (meta.State.Cluster is { } cluster)
             RecordReplicaCount(cluster);
-        else if (meta.IsLeader && MayCreate())
+        else if ((meta.IsLeader || IsForced) && MayCreate())
             Create(nowMicros);
     }
 
@@ -81,7 +84,8 @@ public sealed class ClusterBootstrap(
         _leadingSinceMicros ??= nowMicros;
         var unknown = Others.Where(node => !_zones.ContainsKey(node)).ToArray();
         var waitedMicros = nowMicros - _leadingSinceMicros;
-        var awaitsZones = self.Zone != DefaultZone && unknown.Length > 0 && waitedMicros <= ZonePatienceMicros;
+        var awaitsZones = self.Zone != DefaultZone && unknown.Length > 0 && waitedMicros <= ZonePatienceMicros
+            && !IsForced;
         var awaitsReleases = unknown.Except(Awaited).Any() && waitedMicros <= ReleasePatienceMicros;
         if (!awaitsZones && !awaitsReleases)
         {

@@ -36,6 +36,7 @@ public enum ControlKind : byte
     TraceTransactions = 31,
     AwaitCommits = 32,
     ReportChanges = 33,
+    HasPeerSecret = 39,
     ReleaseClients = 40,
     ReportTenants = 41,
     HasLightClients = 45,

@@ -64,6 +64,8 @@ internal sealed class AdminRoutes
             Open("POST", $"{Api}/session", "Log in a browser with a user and password.", session.LogInAsync),
             Open("DELETE", $"{Api}/session", "Log out a browser.", session.LogOutAsync),
             View("GET", $"{Api}/cluster", "Get a summary of the cluster.", cluster.ClusterAsync),
+            Operate("POST", $"{Api}/cluster/bootstrap",
+                "Bootstrap a new cluster although some initial nodes are missing.", cluster.BootstrapAsync),
             Operate("POST", $"{Api}/cluster/keep",
                 "Resume serving although an initial node belongs to an older cluster.", cluster.KeepAsync),
             View("GET", $"{Api}/topology", "Get the zones, and the delay and traffic between them.",

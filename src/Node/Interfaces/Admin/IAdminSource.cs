@@ -95,6 +95,13 @@ public interface IAdminSource
     /// <summary>Ends the suspension of this cluster, for the nodes of the older one that are known now.</summary>
     Task KeepClusterAsync();
 
+    /// <summary>Bootstraps the cluster without the initial nodes that are missing. Returns false if that has not
+    /// succeeded in time.</summary>
+    Task<bool> ForceBootstrapAsync(CancellationToken cancellation);
+
+    /// <summary>The key that a joining node needs for the peer ports, if the cluster has one.</summary>
+    string? PeerSecret => null;
+
     /// <inheritdoc cref="Shards.Routing.IClusterView.IsReachable"/>
     bool IsReachable(int node);
 

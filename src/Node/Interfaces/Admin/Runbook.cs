@@ -10,7 +10,7 @@ internal static class Runbook
     public static IReadOnlyList<RunbookEntryView> Entries { get; } =
     [
         Entry("clusterConflict", "Two clusters claim the same initial nodes",
-            "A majority of the initial nodes started with empty disks and bootstrapped a second cluster.",
+            "Initial nodes with empty disks were made to bootstrap a second cluster.",
             "Check whether the nodes' volumes are mounted, and decide which cluster to keep.",
             "To keep the older cluster, stop all nodes of the new one, and start them with their original `--dir`.",
             "To keep the new cluster, stop the nodes of the older one, and run `ctl keep-cluster` on the new one. "

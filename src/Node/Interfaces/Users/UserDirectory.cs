@@ -32,11 +32,12 @@ public sealed class UserDirectory
     private volatile string? _staleReason;
 
     /// <exception cref="UsageException">A file with users cannot be used.</exception>
-    public UserDirectory(MetadataAccess access, AccessOptions options, CommandTable commands, ILogger log)
+    public UserDirectory(
+        MetadataAccess access, AccessOptions options, CommandTable commands, ILogger log, string? directory)
     {
         var recorded = RecoveredUsers.Find(access.Meta) is { } known
             ? UserTable.Read(known, UserTable.Founding) : null;
-        _files = new UserFileSync(options, commands, recorded, log);
+        _files = new UserFileSync(options, commands, recorded, log, directory);
         _rollout = new MetadataRollout(access, NodeQuestions.UsersVersion, log);
         _isPasswordRequired = options.IsPasswordRequired;
         Accounts = new Accounts(_files.Protect(_files.Initial), commands);
@@ -92,6 +93,9 @@ public sealed class UserDirectory
     /// <summary>The same as an error reply.</summary>
     internal string? StaleError =>
         _staleReason is { } reason ? $"CLUSTERDOWN Connect to another node, because {reason}" : null;
+
+    /// <inheritdoc cref="UserFiles.Password"/>
+    internal string? StartupPassword => _files?.Password;
 
     internal PasswordDesk Desk { get; } = new(TimeProvider.System);
     internal AccessLog Log { get; } = new();

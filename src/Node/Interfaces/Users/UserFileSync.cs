@@ -4,8 +4,8 @@ using ShardStore.Engine;
 namespace ShardStore.Node.Interfaces.Users;
 
 /// <summary>Reconciles the files that a node was started with and the users that its cluster has. The cluster's users
-/// win, with two exceptions: --reset-users, and files that require a login while the cluster requires none. Any other
-/// difference is logged.</summary>
+/// win, except against --reset-users, against what has changed in the files since the node's last start, and against
+/// files that require a login while the cluster requires none. Any other difference is logged.</summary>
 internal sealed class UserFileSync
 {
     private const long RetryMicros = 5_000_000;
@@ -14,6 +14,8 @@ internal sealed class UserFileSync
     private readonly AccessOptions _options;
     private readonly ILogger _log;
     private readonly UserFiles? _files;
+    private readonly UserFileChanges _changes;
+    private readonly bool _resets;
 
     /// <summary>The default user whose credentials replace open access; null if the files allow open access.</summary>
     private readonly User? _closedDefault;
@@ -26,8 +28,10 @@ internal sealed class UserFileSync
     /// <param name="commands">Those that the rules may name.</param>
     /// <param name="recorded">The users on this node's disk; null if the cluster has none yet.</param>
     /// <param name="log">For warnings.</param>
+    /// <param name="directory">The node's data directory, if it has one.</param>
     /// <exception cref="UsageException">A file cannot be used, and the node must not run without it.</exception>
-    public UserFileSync(AccessOptions options, CommandTable commands, UserTable? recorded, ILogger log)
+    public UserFileSync(
+        AccessOptions options, CommandTable commands, UserTable? recorded, ILogger log, string? directory = null)
     {
         (_options, _log) = (options, log);
         try
@@ -41,6 +45,12 @@ internal sealed class UserFileSync
             _closedDefault = recorded.Default;
         }
         Initial = recorded ?? _files?.Overwrite(UserTable.Founding) ?? UserTable.Founding;
+        _changes = new UserFileChanges(directory, _files);
+        // Tools generate a new --requirepass for a volume that they keep, and expect all permissions with it.
+        _resets = options.ResetUsers || (options.Password is not null && recorded is not null
+            && (_changes.IsFirstStart || _changes.Changed.Contains(UserFiles.PasswordEntry)));
+        if (!HasChanges)
+            SaveChanges();
         if (_files is null)
             return;
         var wanted = recorded is null ? Initial.Default : _files.Build(User.DefaultName, recorded);
@@ -53,6 +63,11 @@ internal sealed class UserFileSync
 
     /// <summary>The users until the node has heard from the cluster.</summary>
     public UserTable Initial { get; }
+
+    /// <inheritdoc cref="UserFiles.Password"/>
+    public string? Password => _files?.Password;
+
+    private bool HasChanges => _resets || _changes.Changed.Length > 0;
 
     /// <summary>Closes open access on this node, without waiting for the cluster to store the change.</summary>
     public UserTable Protect(UserTable table)
@@ -73,7 +88,7 @@ internal sealed class UserFileSync
     public bool Tick(UserDirectory users, long nowMicros)
     {
         var table = users.Accounts.Table;
-        var needsChange = table.IsOverridden || (_options.ResetUsers && !_isApplied);
+        var needsChange = table.IsOverridden || (HasChanges && !_isApplied);
         if (needsChange && _work.IsCompleted && nowMicros >= _nextMicros)
         {
             _nextMicros = nowMicros + RetryMicros;
@@ -89,8 +104,11 @@ internal sealed class UserFileSync
 
     private async Task ApplyAsync(UserDirectory users)
     {
-        var (isFirst, isReset) = (!_isApplied, !_isApplied && _options.ResetUsers);
+        var (isFirst, isReset) = (!_isApplied, !_isApplied && _resets);
+        var wasOpen = users.Accounts.Table.IsOverridden;
         var error = await users.ChangeAsync(table => (Next(table), null)).ConfigureAwait(false);
+        if (error is null)
+            SaveChanges();
         _isApplied |= error is null;
         _hasTried = true;
         if (error is not null)
@@ -104,7 +122,10 @@ internal sealed class UserFileSync
         }
         else
         {
-            UserLog.Closed(_log, FileNames());
+            if (wasOpen)
+                UserLog.Closed(_log, FileNames());
+            else if (HasChanges)
+                UserLog.Changed(_log, FileNames());
             WarnOfDifferences(users.Accounts.Table);
         }
 
@@ -114,7 +135,21 @@ internal sealed class UserFileSync
                 return _files!.Overwrite(table);
             // If the file disables the default user, its other users are the only way in.
             var next = isFirst && _files is not null && table.IsOverridden ? _files.AddMissing(table) : table;
-            return table.IsOverridden ? next with { IsOverridden = false } : null;
+            var changed = isFirst && HasChanges ? _files!.Apply(_changes.Changed, next) : null;
+            return table.IsOverridden ? (changed ?? next) with { IsOverridden = false } : changed;
+        }
+    }
+
+    /// <summary>A full disk must not keep the node from starting.</summary>
+    private void SaveChanges()
+    {
+        try
+        {
+            _changes.Save();
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            UserLog.NotRecorded(_log, failure.Message);
         }
     }
 

@@ -8,8 +8,12 @@ namespace ShardStore.Node.Interfaces.Users;
 /// is slow and a restarting node should not wait for it.</summary>
 internal sealed class UserFiles
 {
+    public const string PasswordEntry = "password";
+
+    private const string UserEntry = "user ";
     private const int FileBytesMax = 1 << 20;
 
+    private readonly SortedDictionary<string, string> _entries = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string[]> _rules = new(StringComparer.Ordinal);
     private readonly bool _hasUsersFile;
 
@@ -25,6 +29,12 @@ internal sealed class UserFiles
             throw new UsageException($"--users-file '{options.UsersFile}': defines no users, so no password would be "
                 + "required; add a line such as 'user default on >PASSWORD ~* &* +@all', or remove the option");
         }
+        foreach (var (name, rules) in _rules)
+            _entries[UserEntry + name] = string.Join(' ', rules);
+        if (password is not null)
+            _entries[PasswordEntry] = password;
+        string[] passwords = [.. _rules.Values.SelectMany(rules => rules).Where(word => word[0] is '>' or '#' or '$')];
+        Password = password ?? (passwords is [] ? null : string.Join(' ', passwords.Order(StringComparer.Ordinal)));
         LeavesDefaultOpen = password is null && !_rules.ContainsKey(User.DefaultName);
         _rules.TryAdd(User.DefaultName, User.Everybody.TellRules().Split(' '));
         if (password is not null)
@@ -34,6 +44,12 @@ internal sealed class UserFiles
     /// <summary>Neither file mentions the default user, who then has full access without a password, as in Redis.
     /// </summary>
     public bool LeavesDefaultOpen { get; }
+
+    /// <summary>The password, and each user's rules as they were written.</summary>
+    public IReadOnlyDictionary<string, string> Entries => _entries;
+
+    /// <summary>The default user's password, or else all passwords of the users file. Null if there is none.</summary>
+    public string? Password { get; }
 
     /// <summary>Returns null if the options name neither a file nor a password.</summary>
     /// <exception cref="UsageException">Names the file, the line and what is wrong.</exception>
@@ -51,6 +67,30 @@ internal sealed class UserFiles
     public UserTable Overwrite(UserTable current) => _rules.Keys.Aggregate(
         _hasUsersFile ? current with { Users = current.Users.Clear() } : current,
         (table, name) => table.With(Build(name, current)));
+
+    /// <summary>Whether the absence of an entry means that it was removed.</summary>
+    public bool Covers(string entry) => entry == PasswordEntry ? _entries.ContainsKey(entry) : _hasUsersFile;
+
+    /// <summary>Applies the named entries and nothing else. Returns null if that changes no user. Slow.</summary>
+    public UserTable? Apply(string[] entries, UserTable current)
+    {
+        var next = current;
+        foreach (var name in entries.Where(entry => entry != PasswordEntry).Select(entry => entry[UserEntry.Length..]))
+        {
+            // Without its line, the default user would need no password.
+            if (_entries.ContainsKey(UserEntry + name))
+                next = next.With(Build(name, current));
+            else if (name != User.DefaultName)
+                next = next.Without(name);
+        }
+        if (_entries.ContainsKey(PasswordEntry))
+        {
+            var source = entries.Contains(PasswordEntry) ? Build(User.DefaultName, current) : current.Default;
+            next = next.With(
+                next.Default with { NeedsNoPassword = source.NeedsNoPassword, Passwords = source.Passwords });
+        }
+        return next.Tell().SequenceEqual(current.Tell()) ? null : next;
+    }
 
     /// <summary>Adds the users of the files that do not exist yet. Slow.</summary>
     public UserTable AddMissing(UserTable current) => _rules.Keys.Where(name => !current.Users.ContainsKey(name))

@@ -19,6 +19,13 @@ internal static partial class UserLog
     [LoggerMessage(5203, LogLevel.Warning, "Failed to apply {Files} to the cluster, and will retry: {Reason}")]
     public static partial void NotApplied(ILogger log, string files, string reason);
 
+    [LoggerMessage(5207, LogLevel.Information, "Applied the changes in {Files} to the cluster's users")]
+    public static partial void Changed(ILogger log, string files);
+
+    [LoggerMessage(5208, LogLevel.Warning,
+        "Failed to record the users that this node was started with, so its next start may apply them again: {Reason}")]
+    public static partial void NotRecorded(ILogger log, string reason);
+
     [LoggerMessage(5204, LogLevel.Warning, "Ignoring {Reason}")]
     public static partial void FileIgnored(ILogger log, string reason);
 

@@ -6,7 +6,7 @@ using ShardStore.Storage.Files;
 namespace ShardStore.Node.Network.Transport;
 
 /// <summary>What both ends say first: who they are, to which cluster they belong, and which disk they remember it from.
-/// <code>"SSPR" version:2 bodyBytes:2 | node:4 clusterBytes:2 cluster nameBytes:2 name diskBytes:2 disk asks:1 | crc:4
+/// <code>"SSPR" version:2 bodyBytes:2 | node:4 clusterBytes:2 cluster nameBytes:2 name diskBytes:2 disk flags:1 | crc:4
 /// </code>
 /// Every version keeps the first eight bytes, so that a newer peer can be refused by name.</summary>
 internal sealed record PeerGreeting(int Node, string Name, string ClusterId, string DiskId)
@@ -26,15 +26,24 @@ internal sealed record PeerGreeting(int Node, string Name, string ClusterId, str
     public const int PrefixBytes = 8;
     private const int BodyBytesMax = 1024;
     private const int CrcBytes = 4;
+    private const byte QuestionFlag = 1;
+    private const byte ProofFlag = 2;
 
     /// <summary>Only wants the verdict: the connection ends with it.</summary>
     public bool IsQuestion { get; init; }
+
+    /// <summary>If either side sets this, a <see cref="PeerProof"/> follows the greetings. It needs version 6.
+    /// </summary>
+    public bool RequiresProof { get; init; }
 
     /// <summary>The sender's finalized level. It only selects the version, so a decoded greeting has none.</summary>
     public int FinalizedLevel { get; init; }
 
     /// <summary>Is not part of the greeting, but follows the verdict if the other end only asks.</summary>
     public ClusterClaim? Claim { get; init; }
+
+    /// <summary>Is not part of the greeting, but supplies the keys for the proof.</summary>
+    public IPeerCredentials? Credentials { get; init; }
 
     private static ReadOnlySpan<byte> Magic => "SSPR"u8;
 
@@ -46,7 +55,7 @@ internal sealed record PeerGreeting(int Node, string Name, string ClusterId, str
             throw new ArgumentException($"cluster id and node name have {body} bytes; the limit is {BodyBytesMax}");
         var bytes = new byte[PrefixBytes + body + CrcBytes];
         Magic.CopyTo(bytes);
-        var version = Features.Release16Check.IsEnabledAt(FinalizedLevel) ? NewestVersion
+        var version = RequiresProof || Features.Release16Check.IsEnabledAt(FinalizedLevel) ? NewestVersion
             : Features.Release15Check.IsEnabledAt(FinalizedLevel) ? Release15Version
             : Features.NewerReleaseCheck.IsEnabledAt(FinalizedLevel) ? Release14Version
             : Features.ReleaseCheck.IsEnabledAt(FinalizedLevel) ? Release13Version : OldestVersion;
@@ -60,7 +69,7 @@ internal sealed record PeerGreeting(int Node, string Name, string ClusterId, str
             text.CopyTo(rest[sizeof(ushort)..]);
             rest = rest[(sizeof(ushort) + text.Length)..];
         }
-        rest[0] = IsQuestion ? (byte)1 : (byte)0;
+        rest[0] = (byte)((IsQuestion ? QuestionFlag : 0) | (RequiresProof ? ProofFlag : 0));
         var checkedBytes = bytes.Length - CrcBytes;
         BinaryPrimitives.WriteUInt32LittleEndian(
             bytes.AsSpan(checkedBytes), Crc32C.Compute(bytes.AsSpan(0, checkedBytes)));
@@ -99,9 +108,13 @@ internal sealed record PeerGreeting(int Node, string Name, string ClusterId, str
         var cluster = ReadText(ref rest);
         var name = ReadText(ref rest);
         var disk = ReadText(ref rest);
-        if (rest.Length != 1 || rest[0] > 1)
+        if (rest.Length != 1 || rest[0] > (QuestionFlag | ProofFlag))
             throw new PeerProtocolException("its handshake has an invalid ending");
-        return new PeerGreeting(node, name, cluster, disk) { IsQuestion = rest[0] == 1 };
+        return new PeerGreeting(node, name, cluster, disk)
+        {
+            IsQuestion = (rest[0] & QuestionFlag) != 0,
+            RequiresProof = (rest[0] & ProofFlag) != 0,
+        };
     }
 
     /// <summary>Why a peer that greets like this must not be talked to, or null. <paramref name="expected"/>: whom

@@ -5,9 +5,14 @@ using ShardStore.Node.Network.Tls;
 namespace ShardStore.Node.Network.Transport;
 
 /// <summary>Exchanges greetings and then verdicts on a new socket, within a deadline. Where nodes speak TLS, that comes
-/// first, and who has no certificate of the cluster's gets a verdict and no greeting.</summary>
+/// first, and who has no certificate of the cluster's gets a verdict and no greeting. A question is answered without a
+/// <see cref="PeerProof"/>, because a node that has lost its disk must learn that, and the answer contains no data.
+/// </summary>
 internal static class PeerHandshake
 {
+    private const string NoSharedKey = "the cluster requires a password, and the two nodes share no secret. Start all "
+        + "initial nodes with the same --password-file, and add other nodes with an empty --dir and --join-existing";
+
     /// <summary>As the options demand. <paramref name="dialled"/>: null for who was.</summary>
     public static Task SecureAsync(
         LoopSocket socket, TransportOptions options, PeerAddress? dialled, CancellationToken cancel) =>
@@ -40,14 +45,18 @@ internal static class PeerHandshake
     /// <see cref="PeerTurnedAwayException"/> when we are not whom it talks to. <paramref name="judge"/> tells why a
     /// greeting is refused, or null.</summary>
     public static async Task<PeerGreeting> GreetAsync(
-        LoopSocket socket, PeerGreeting self, Func<PeerGreeting, CancellationToken, Task<string?>> judge,
-        TimeSpan limit, CancellationToken cancel)
+        (LoopSocket Socket, bool HasDialed) connection, PeerGreeting self,
+        Func<PeerGreeting, CancellationToken, Task<string?>> judge, TimeSpan limit, CancellationToken cancel)
     {
+        var socket = connection.Socket;
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         deadline.CancelAfter(limit);
         try
         {
             var greeting = await ExchangeGreetingsAsync(socket, self, deadline.Token);
+            var isAuthentic = await AuthenticateAsync(connection, self, greeting, deadline.Token);
+            if (!isAuthentic && !self.IsQuestion && !greeting.IsQuestion)
+                throw new PeerProtocolException(NoSharedKey);
             var ours = await judge(greeting, deadline.Token);
             byte[] answer = [.. PeerVerdict.Encode(ours), .. (greeting.IsQuestion ? self.Claim?.Encode() : null) ?? []];
             if (ours is not null)
@@ -57,7 +66,12 @@ internal static class PeerHandshake
             }
             await socket.SendAsync(answer, deadline.Token);
             var theirs = await ReceiveVerdictAsync(socket, deadline.Token);
-            return theirs is null ? greeting : throw new PeerTurnedAwayException(greeting.Node, greeting.Name, theirs);
+            if (theirs is null)
+                return greeting;
+            // A rejection can stop this node for good.
+            throw isAuthentic || !self.RequiresProof
+                ? new PeerTurnedAwayException(greeting.Node, greeting.Name, theirs)
+                : new PeerProtocolException(NoSharedKey);
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
@@ -70,8 +84,12 @@ internal static class PeerHandshake
     public static async Task<PeerAnswer> AskAsync(
         LoopSocket socket, PeerGreeting self, HostPort address, CancellationToken cancel)
     {
-        var greeting = await ExchangeGreetingsAsync(socket, self with { IsQuestion = true }, cancel);
+        self = self with { IsQuestion = true };
+        var greeting = await ExchangeGreetingsAsync(socket, self, cancel);
+        var isAuthentic = await AuthenticateAsync((socket, HasDialed: true), self, greeting, cancel);
         var rejection = await ReceiveVerdictAsync(socket, cancel);
+        if (rejection == PeerGreeting.LostRefusal && self.RequiresProof && !isAuthentic)
+            throw new PeerProtocolException(NoSharedKey);
         if (rejection is null)
             await socket.SendAsync(PeerVerdict.Encode(null), cancel);
         byte[] claim;
@@ -96,6 +114,30 @@ internal static class PeerHandshake
         return PeerVerdict.IsOne(first)
             ? throw new PeerProtocolException($"it rejects this node: {PeerVerdict.Decode(first)}")
             : PeerGreeting.Decode(first);
+    }
+
+    /// <summary>Returns false if a side requires a proof, and the two have no key in common.</summary>
+    private static async Task<bool> AuthenticateAsync(
+        (LoopSocket Socket, bool HasDialed) connection, PeerGreeting self, PeerGreeting other, CancellationToken cancel)
+    {
+        if (!self.RequiresProof && !other.RequiresProof)
+            return true;
+        var socket = connection.Socket;
+        var keys = self.Credentials is { } credentials ? await credentials.GetKeysAsync().WaitAsync(cancel) : [];
+        if (connection.HasDialed)
+        {
+            var dialer = new PeerProof(self, other, keys);
+            var challenge = await ReceiveAsync(socket, PeerProof.NonceBytes, static _ => 0, cancel);
+            await socket.SendAsync(dialer.Respond(challenge), cancel);
+            return dialer.IsConfirmed(
+                challenge, await ReceiveAsync(socket, PeerProof.ProofBytes, static _ => 0, cancel));
+        }
+        var acceptor = new PeerProof(other, self, keys);
+        await socket.SendAsync(acceptor.Nonce, cancel);
+        var (isProven, confirmation) =
+            acceptor.Verify(await ReceiveAsync(socket, PeerProof.ResponseBytes, static _ => 0, cancel));
+        await socket.SendAsync(confirmation, cancel);
+        return isProven;
     }
 
     private static async Task<string?> ReceiveVerdictAsync(LoopSocket socket, CancellationToken cancel) =>

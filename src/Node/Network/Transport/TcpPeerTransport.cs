@@ -55,6 +55,8 @@ public sealed class TcpPeerTransport : IAsyncDisposable
 
     internal IPeerGuard? Guard { get; set; }
 
+    internal IPeerCredentials? Credentials { get; set; }
+
     /// <summary>A peer does not take this node for a member: its number and why.</summary>
     public event Action<int, string>? TurnedAway;
 
@@ -102,8 +104,10 @@ public sealed class TcpPeerTransport : IAsyncDisposable
             var address = new PeerAddress(0, "", at.Host, at.Port);
             using var socket = await PeerSocket.ConnectAsync(address, _options, _loops[0], deadline.Token);
             await PeerHandshake.SecureAsync(socket, _options, address, deadline.Token);
-            var answer = await PeerHandshake.AskAsync(socket, Greeting(), at, deadline.Token);
-            var isOther = answer.Greeting is { Node: > 0 } other && other != _self;
+            // A node without a cluster has nothing to protect, and must be able to ask an earlier release.
+            var self = Guard is { Claim.Exists: false } ? Greeting() with { RequiresProof = false } : Greeting();
+            var answer = await PeerHandshake.AskAsync(socket, self, at, deadline.Token);
+            var isOther = answer.Greeting is { Node: > 0 } other && other with { RequiresProof = false } != _self;
             return isOther && JudgeNames(socket, answer.Greeting, address) is null ? answer : null;
         }
         catch (Exception error) when (error is SocketException or OperationCanceledException)
@@ -128,7 +132,7 @@ public sealed class TcpPeerTransport : IAsyncDisposable
             using var socket = await PeerSocket.ConnectAsync(address, _options, _loops[0], deadline.Token);
             await PeerHandshake.SecureAsync(socket, _options, address, deadline.Token);
             await PeerHandshake.GreetAsync(
-                socket, Greeting() with { IsQuestion = true },
+                (socket, HasDialed: true), Greeting() with { IsQuestion = true },
                 (other, _) => Task.FromResult(other.Refusal(_self, expected: null, RecordOf(other.Node))),
                 Timeout.InfiniteTimeSpan, deadline.Token);
         }
@@ -250,7 +254,7 @@ public sealed class TcpPeerTransport : IAsyncDisposable
         {
             await PeerHandshake.SecureAsync(socket, _options, expected, cancel);
             var greeting = await PeerHandshake.GreetAsync(
-                socket, Greeting() with { Claim = Guard?.Claim },
+                (socket, HasDialed: expected is not null), Greeting() with { Claim = Guard?.Claim },
                 (other, deadline) =>
                 {
                     // Several nodes of one machine may repeat their questions, each with its own reason.
@@ -287,7 +291,12 @@ public sealed class TcpPeerTransport : IAsyncDisposable
 
     private static string EndpointOf(PeerAddress address) => new HostPort(address.Host, address.Port).ToString();
 
-    private PeerGreeting Greeting() => _self with { FinalizedLevel = _options.FinalizedLevel() };
+    private PeerGreeting Greeting() => _self with
+    {
+        FinalizedLevel = _options.FinalizedLevel(),
+        RequiresProof = Credentials is { RequiresProof: true },
+        Credentials = Credentials,
+    };
 
     private async Task<string?> JudgeAsync(
         LoopSocket socket, PeerGreeting other, PeerAddress? expected, CancellationToken cancel)

@@ -10,6 +10,9 @@ public sealed record EntryView
 
     /// <summary>The members by then, itself included.</summary>
     public required IReadOnlyList<MemberAddress> Members { get; init; }
+
+    /// <summary>The key with which members authenticate each other; null until an upgrade is finalized.</summary>
+    public string? PeerSecret { get; init; }
 }
 
 /// <summary>Where a member is dialled by other nodes.</summary>

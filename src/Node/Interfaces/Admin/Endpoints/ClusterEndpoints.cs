@@ -23,6 +23,18 @@ internal sealed class ClusterEndpoints(AdminContext context)
         await AdminContext.WriteAsync(http, view, AdminJson.Default.ClusterView);
     }
 
+    public async Task BootstrapAsync(HttpContext http)
+    {
+        if ((await context.Source.ViewAsync(http.RequestAborted)).Shards.Length > 0)
+            throw AdminProblem.Refused("the cluster has already been bootstrapped");
+        if (!await context.Source.ForceBootstrapAsync(http.RequestAborted))
+        {
+            throw AdminProblem.Later("the bootstrap was not confirmed; a majority of the initial nodes must be "
+                + "connected, and none may belong to an existing cluster");
+        }
+        http.Response.StatusCode = StatusCodes.Status204NoContent;
+    }
+
     public async Task KeepAsync(HttpContext http)
     {
         if (context.Source.Conflict is not { IsSuspended: true })

@@ -39,6 +39,7 @@ internal sealed class MemberEndpoints(AdminContext context)
         {
             ClusterId = context.Source.PeerClusterId,
             Number = number,
+            PeerSecret = context.Source.PeerSecret,
             Members = [.. changed.View.Nodes.Where(node => !node.IsAbsent).Select(node =>
                 new MemberAddress(node.Number, node.Name, node.PeerHost, node.PeerPort))],
         };

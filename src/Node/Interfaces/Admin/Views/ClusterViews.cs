@@ -76,8 +76,10 @@ internal static class ClusterViews
         if (reading.Conflict is { } conflict)
             reasons.Add(conflict.Text);
         if (reading.View.Map.Shards.IsEmpty)
-            reasons.Add(
-                "the cluster has not been bootstrapped yet: its initial nodes must be able to reach each other");
+        {
+            reasons.Add("the cluster has not been bootstrapped yet: all its initial nodes must be able to reach each "
+                + "other; if the missing ones will not start and hold no data, run ctl bootstrap");
+        }
         if (reading.View.LeaderNode == 0)
             reasons.Add("the metadata group has no leader");
         reasons.AddRange(reading.View.Nodes

@@ -1,0 +1,40 @@
+using System.Buffers.Binary;
+using System.Text;
+
+namespace ShardStore.Storage.Files;
+
+/// <summary>A small file of names and values that only its owner can read.
+/// <code>count:4 (name value)* | crc:4</code>
+/// Each text is UTF-8, after its length in groups of 7 bits.</summary>
+public static class PropertyFile
+{
+    private const int CrcBytes = sizeof(uint);
+
+    /// <summary>Returns null if the file is missing or corrupt.</summary>
+    public static Dictionary<string, string>? TryRead(string path)
+    {
+        byte[] bytes = File.Exists(path) ? File.ReadAllBytes(path) : [];
+        if (bytes.Length < sizeof(int) + CrcBytes || Crc32C.Compute(bytes.AsSpan(..^CrcBytes))
+            != BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(^CrcBytes)))
+            return null;
+        using BinaryReader reader = new(new MemoryStream(bytes), Encoding.UTF8);
+        Dictionary<string, string> values = new(StringComparer.Ordinal);
+        for (int left = reader.ReadInt32(); left > 0; left--)
+            values[reader.ReadString()] = reader.ReadString();
+        return values;
+    }
+
+    public static void Write(string path, IReadOnlyDictionary<string, string> values)
+    {
+        using MemoryStream bytes = new();
+        using BinaryWriter writer = new(bytes, Encoding.UTF8);
+        writer.Write(values.Count);
+        foreach ((string name, string value) in values)
+        {
+            writer.Write(name);
+            writer.Write(value);
+        }
+        writer.Write(Crc32C.Compute(bytes.ToArray()));
+        DurableFile.Publish(path, bytes.ToArray(), replaces: true);
+    }
+}
