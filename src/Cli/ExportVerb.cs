@@ -29,7 +29,7 @@ internal static class ExportVerb
         "Compare every value, TTL and function at the end. Nobody may write to the cluster or the server meanwhile.");
 
     private static readonly Setting<bool> Restart = SettingKinds.Flag("restart",
-        "Instead of resuming the export to a server, copy all keys again, and delete its other keys.");
+        "Make the server equal to the cluster again, even if that discards what other clients have written there.");
 
     private static readonly Setting<string> State = SettingKinds.Path("state",
         "Directory from which an interrupted export to a server is resumed.") with

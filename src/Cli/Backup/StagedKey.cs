@@ -44,6 +44,8 @@ internal static class StagedKey
         await target.ExecuteAsync(staged, ["DEL", staged], RawCommandKind.Write, stop);
     }
 
+    public static bool IsStaged(ReadOnlySpan<byte> key) => key.StartsWith("shardstore:restoring:{"u8);
+
     /// <summary>The name depends only on the key, so a repeated restore replaces what an interrupted one has
     /// left.</summary>
     public static KvBytes NameFor(ReadOnlySpan<byte> key)

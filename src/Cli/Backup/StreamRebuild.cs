@@ -14,15 +14,20 @@ internal sealed class StreamRebuild(KvBytes key, StreamState state)
     /// <summary>The commands replace the key.</summary>
     public IEnumerable<KvBytes[]> Commands(IEnumerable<(StreamId Id, KvBytes[] Fields)> entries)
     {
-        KvBytes[] first = state.FitsIntoDump ? ["RESTORE", key, "0", DumpGroups(), "REPLACE"] : ["DEL", key];
+        KvBytes[] first = state.FitsIntoDump ? RestoreGroups() : ["DEL", key];
         var rest = state.FitsIntoDump ? entries.Select(entry => Add(entry.Id, entry.Fields)) : AddAndClaim(entries);
-        KvBytes[] last = ["XSETID", key, Text(state.LastId), "ENTRIESADDED", $"{state.AddedCount}", "MAXDELETEDID",
-            Text(state.MaxDeletedId)];
         // A group's count is limited to the entries that were added, so it can be set only after that number.
         var counts = state.Groups.Where(_ => !state.FitsIntoDump).Select(KvBytes[] (group) =>
             ["XGROUP", "SETID", key, group.Name, Text(group.LastDeliveredId), "ENTRIESREAD", $"{group.ReadCount}"]);
-        return CommandScripts.Together(key, rest.Append(last).Concat(counts)).Prepend(first);
+        return CommandScripts.Together(key, rest.Append(SetCounters()).Concat(counts)).Prepend(first);
     }
+
+    /// <summary>Replaces the key with a stream that has the groups, but no entries.</summary>
+    public KvBytes[] RestoreGroups() => ["RESTORE", key, "0", DumpGroups(), "REPLACE"];
+
+    /// <summary>Follows the entries.</summary>
+    public KvBytes[] SetCounters() => ["XSETID", key, Text(state.LastId), "ENTRIESADDED", $"{state.AddedCount}",
+        "MAXDELETEDID", Text(state.MaxDeletedId)];
 
     private static KvBytes Text(StreamId id) => $"{id.Ms}-{id.Sequence}";
 

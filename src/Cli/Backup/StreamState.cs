@@ -37,24 +37,33 @@ internal sealed class StreamState(int dumpBytesMax = StreamState.DumpBytesMax) :
 
     public static StreamState Of(StoredCollection source)
     {
-        var (state, stream) = (new StreamState(), source.Read(source.StreamReportCommand));
-        state.OnCounters(IdOf(Field(stream, "last-generated-id")), IdOf(Field(stream, "max-deleted-entry-id")),
-            Field(stream, "entries-added").Integer);
-        foreach (var group in Field(stream, "groups").Items.Span)
+        var state = new StreamState();
+        state.AddReport(source.Read(source.StreamReportCommand));
+        foreach (var group in state.Groups)
         {
-            var (name, readCount) = (Field(group, "name").Bytes, Field(group, "entries-read"));
-            state.OnGroup(
-                name.Span, IdOf(Field(group, "last-delivered-id")), readCount.IsNull ? null : readCount.Integer);
-            foreach (var consumer in Field(group, "consumers").Items.Span)
-                state.OnConsumer(Field(consumer, "name").Bytes.Span, Field(consumer, "seen-time").Integer);
-            foreach (var (number, (_, entries)) in source.PendingPages(name).Index())
-                Array.ForEach(number == 0 ? entries : entries[1..], state.Add);
+            foreach (var (number, (_, entries)) in source.PendingPages(group.Name).Index())
+                group.Pending.AddRange(number == 0 ? entries : entries[1..]);
+            state._bytes += (long)ItemBytes * group.Pending.Count;
         }
         return state;
     }
 
     public static RespReply Field(RespReply map, string name) =>
         map.Items.ToArray().Chunk(2).First(pair => pair[0].Text == name)[1];
+
+    /// <summary>Takes everything but the pending entries from a reply of XINFO STREAM FULL.</summary>
+    public void AddReport(RespReply stream)
+    {
+        OnCounters(IdOf(Field(stream, "last-generated-id")), IdOf(Field(stream, "max-deleted-entry-id")),
+            Field(stream, "entries-added").Integer);
+        foreach (var group in Field(stream, "groups").Items.Span)
+        {
+            var (name, readCount) = (Field(group, "name").Bytes, Field(group, "entries-read"));
+            OnGroup(name.Span, IdOf(Field(group, "last-delivered-id")), readCount.IsNull ? null : readCount.Integer);
+            foreach (var consumer in Field(group, "consumers").Items.Span)
+                OnConsumer(Field(consumer, "name").Bytes.Span, Field(consumer, "seen-time").Integer);
+        }
+    }
 
     public override void OnCounters(StreamId lastId, StreamId maxDeletedId, long addedCount) =>
         (LastId, MaxDeletedId, AddedCount) = (lastId, maxDeletedId, addedCount);

@@ -70,7 +70,10 @@ internal sealed partial class TargetDatabases(RestoreTarget first) : IAsyncDispo
     private Task<(RestoreTarget? Target, string? Refusal)> ConnectOnceAsync(ulong database, CancellationToken stop)
     {
         lock (_opened)
-            return _opened.GetValueOrDefault(database) ?? (_opened[database] = ConnectAsync(database, stop));
+        {
+            return _opened.GetValueOrDefault(database) is { IsFaulted: false } opening
+                ? opening : _opened[database] = ConnectAsync(database, stop);
+        }
     }
 
     private async Task<(RestoreTarget?, string?)> ConnectAsync(ulong database, CancellationToken stop)

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.CompilerServices;
 using ShardStore.Cli.Backup;
 using ShardStore.Cli.Import;
@@ -7,150 +8,110 @@ using ShardStore.Resp;
 
 namespace ShardStore.Cli.Export;
 
-/// <summary>The server that an export keeps up to date, or all masters of a Redis Cluster. A failure that may pass is
-/// an <see cref="IOException"/>, and any other a <see cref="BackupException"/>.</summary>
-internal sealed class ExportTarget : IDisposable
+/// <param name="Ids">The run and replication ids of the masters. If one disappears, data may have been lost.</param>
+/// <param name="FormerIds">The replication ids of the masters that they have replaced.</param>
+/// <param name="Evicted">The number of keys that they have evicted.</param>
+/// <param name="Databases">Those that have keys.</param>
+internal sealed record TargetStatus(string[] Ids, string[] FormerIds, long Evicted, ulong[] Databases);
+
+/// <summary>The server that an export keeps up to date, or all masters of a Redis Cluster. It fails in the same ways as
+/// its <see cref="TargetRouter"/>.</summary>
+internal sealed class ExportTarget(ExportOptions options) : IKeyServer, IDisposable
 {
-    /// <summary>The errors of a failover, a restart or a move.</summary>
-    private static readonly string[] s_passing =
-    [
-        "MOVED ", "ASK ", "TRYAGAIN ", "CLUSTERDOWN ", "LOADING ", "BUSY ", "MASTERDOWN ", "SHARDSTORE.UNKNOWN ",
-        "SHARDSTORE.OVERLOADED ",
-    ];
+    private bool _isShardStore;
 
-    private readonly SourceServer[] _servers;
-
-    private ExportTarget(SourceServer[] servers) => _servers = servers;
-
-    /// <summary>Changes when a server restarts or is replaced, which may have lost data.</summary>
-    public string RunIds { get; private set; } = "";
+    public TargetRouter Router { get; } = new(options.Target, options.Access);
 
     public RdbFormat Format { get; private set; }
 
-    public bool HasFieldTtls => _servers[0].HasFieldTtls;
+    public bool HasFieldTtls { get; private set; }
 
-    public static async Task<ExportTarget> ConnectAsync(
-        NodeAddress address, SourceAccess access, CancellationToken stop)
+    public async Task<TargetStatus> ConnectAsync(CancellationToken stop)
     {
-        var target = new ExportTarget(await SourceServer.DiscoverAsync(address, access, stop));
-        try
+        await Router.ConnectAsync(stop);
+        var report = (await Router.CallAsync(Router.Masters[0], database: null, ["INFO", "server"], stop)).Text;
+        Format = options.Format
+            ?? (report.Contains("valkey_version:", StringComparison.Ordinal) ? RdbFormat.Valkey : RdbFormat.Redis);
+        _isShardStore = report.Contains("server_name:shardstore", StringComparison.Ordinal);
+        var known = await Router.CallAsync(Router.Masters[0], database: null, ["COMMAND", "INFO", "HPEXPIREAT"], stop);
+        HasFieldTtls = known.Items.Span is [{ IsNull: false }];
+        return await ReadStatusAsync(stop);
+    }
+
+    public async Task<TargetStatus> ReadStatusAsync(CancellationToken stop)
+    {
+        await Router.RefreshAsync(stop);
+        var reports = await Task.WhenAll(
+            Router.Masters.Select(async node => (await Router.CallAsync(node, database: null, ["INFO"], stop)).Text));
+        var fields = reports.SelectMany(report => report.Split("\r\n")).Select(line => line.Split(':', 2))
+            .ToLookup(field => field[0], field => field[^1]);
+        if (fields["role"].Any(role => role != "master"))
+            throw new IOException($"the target {options.Target} is a replica; give the address of its master in --to");
+        return new TargetStatus(
+            [.. fields["run_id"].Union(fields["master_replid"]).Order()], [.. fields["master_replid2"]],
+            fields["evicted_keys"].Sum(count => long.Parse(count, CultureInfo.InvariantCulture)),
+            [.. reports.SelectMany(TargetDatabases.ListedIn).Distinct()]);
+    }
+
+    public Task<RespReply[]> SendAsync(ulong database, IReadOnlyList<KeyCommand> commands, CancellationToken stop) =>
+        Router.SendAsync(database, commands, stop);
+
+    /// <summary>A ShardStore creates the keys of its own change streams again after a flush.</summary>
+    public bool MayBeChangeStream(KvBytes key) =>
+        _isShardStore && $"{key}".StartsWith(ChangeDefinition.KeyPrefix, StringComparison.Ordinal);
+
+    /// <summary>May miss the keys of slots that move meanwhile.</summary>
+    public async IAsyncEnumerable<(ulong Database, KvBytes[] Keys)> ScanAsync(
+        [EnumeratorCancellation] CancellationToken stop)
+    {
+        foreach (var database in (await ReadStatusAsync(stop)).Databases)
         {
-            var lines = await target.ReadInfoAsync(stop);
-            target.Format = Array.Exists(lines, line => line.StartsWith("valkey_version:", StringComparison.Ordinal))
-                ? RdbFormat.Valkey : RdbFormat.Redis;
-            target.RunIds = RunIdsIn(lines);
-            return target;
+            foreach (var node in Router.Masters)
+            {
+                var cursor = "0";
+                do
+                {
+                    KvBytes[] scan = ["SCAN", cursor, "COUNT", $"{ValueReader.KeysAtOnce}"];
+                    var page = (await Router.CallAsync(node, database, scan, stop)).Items.ToArray();
+                    cursor = page[0].Text;
+                    yield return (database, [.. page[1].Items.ToArray().Select(key => key.Bytes)]);
+                }
+                while (cursor != "0");
+            }
         }
-        catch
+    }
+
+    /// <summary>Returns the name of any key, or null if the target is empty.</summary>
+    public async Task<string?> FindKeyAsync(CancellationToken stop)
+    {
+        await foreach (var (database, keys) in ScanAsync(stop))
         {
-            target.Dispose();
-            throw;
+            if (Array.FindIndex(keys, key => !MayBeChangeStream(key)) is >= 0 and var at)
+                return new KeyName(database, keys[at]).ToString();
         }
+        return null;
     }
 
-    /// <summary>The key may have expired between DUMP and PEXPIRETIME.</summary>
-    public static RdbRecord RecordOf(KvBytes key, RespReply dump, RespReply expiry) =>
-        RdbRecord.OfDump(key, expiry.Integer == -2 ? RespReply.Null : dump, expiry.Integer);
-
-    public async Task<string> ReadRunIdsAsync(CancellationToken stop) => RunIdsIn(await ReadInfoAsync(stop));
-
-    public async Task<HashSet<ulong>> FindUsedAsync(CancellationToken stop) =>
-        [.. (await Task.WhenAll(_servers.Select(server => server.FindUsedAsync(stop)))).SelectMany(used => used)];
-
-    public async IAsyncEnumerable<KvBytes[]> ScanAsync(ulong database, [EnumeratorCancellation] CancellationToken stop)
+    /// <summary>Returns for each command the error with which the target has rejected its value, or null.</summary>
+    public async Task<string?[]> WriteAsync(ulong database, IReadOnlyList<KvBytes[]> commands, CancellationToken stop)
     {
-        foreach (var server in _servers)
+        var replies = await SendAsync(database, [.. commands.Select(words => new KeyCommand(words))], stop);
+        return [.. replies.Zip(commands, (reply, words) => TargetRouter.CodeOf(reply) switch
         {
-            await foreach (var page in server.ScanAsync(database, stop))
-                yield return page;
-        }
+            "" => null,
+            "ERR" => reply.Text,
+            "BUSYKEY" => throw new IOException($"{new KeyName(database, words[1])} has just appeared in the target"),
+            _ => throw new BackupException(
+                $"the target refused to write {new KeyName(database, words[1])}: {reply.Text}"),
+        })];
     }
 
-    /// <summary>Replaces or deletes the keys. Returns those whose values the target has rejected.</summary>
-    public async Task<List<(RdbRecord Record, string Error)>> WriteAsync(
-        ulong database, IReadOnlyList<RdbRecord> records, CancellationToken stop)
-    {
-        List<(RdbRecord, string)> rejected = [];
-        foreach (var (record, reply) in records.Zip(await SendAsync(database, records, CommandFor, stop)))
-        {
-            if (reply.IsError && !reply.Text.StartsWith("ERR ", StringComparison.Ordinal))
-                throw new BackupException($"the target refused to write {record.Name}: {reply.Text}");
-            if (reply.IsError)
-                rejected.Add((record, reply.Text));
-        }
-        return rejected;
-    }
+    /// <summary>A server before Redis 7.0 does not know the command, and has no functions.</summary>
+    public async Task<List<byte[]>> FetchLibrariesAsync(NodeAddress node, CancellationToken stop) =>
+        await Router.AskAsync(node, ["FUNCTION", "DUMP"], stop) is var dump && !dump.IsError
+            ? LibraryComparison.SourcesIn(dump)
+            : dump.Text.StartsWith("ERR unknown", StringComparison.Ordinal) ? []
+            : throw new BackupException($"the target {node} refused FUNCTION DUMP: {dump.Text}");
 
-    /// <summary>Returns what the target has for the same keys.</summary>
-    public async Task<RdbRecord[]> ReadAsync(ulong database, IReadOnlyList<RdbRecord> records, CancellationToken stop)
-    {
-        var dumps = await SendAsync(database, records, record => ["DUMP", record.Key], stop);
-        var expiries = await SendAsync(database, records, record => ["PEXPIRETIME", record.Key], stop);
-        return dumps.Concat(expiries).FirstOrDefault(reply => reply.IsError) is { IsError: true } refusal
-            ? throw new BackupException($"the target refused a read: {refusal.Text}")
-            : [.. records.Select((record, i) => RecordOf(record.Key, dumps[i], expiries[i]))];
-    }
-
-    /// <summary>Returns the error if a server rejects the library.</summary>
-    public async Task<string?> LoadAsync(FunctionLibrary library, CancellationToken stop)
-    {
-        var replies = await Task.WhenAll(_servers.Select(
-            server => server.PipelineAsync([["FUNCTION", "LOAD", "REPLACE", library.Source]], stop)));
-        return replies.Select(each => Checked(each[0])).Where(reply => reply.IsError).Select(reply => reply.Text)
-            .FirstOrDefault();
-    }
-
-    public Task<ImportedLibraries> FetchLibrariesAsync(CancellationToken stop) => _servers[0].FetchLibrariesAsync(stop);
-
-    public void Dispose() => Array.ForEach(_servers, server => server.Dispose());
-
-    private static string RunIdsIn(string[] info) =>
-        string.Join(',', info.Where(line => line.StartsWith("run_id:", StringComparison.Ordinal)).Distinct().Order());
-
-    private static KvBytes[] CommandFor(RdbRecord record)
-    {
-        if (!record.ExistsAt(nowMs: 0))
-            return ["DEL", record.Key];
-        var payload = new RdbWriter(1 + record.Value.Length + DumpFormat.TailBytes);
-        payload.WriteByte((byte)record.Type);
-        payload.WriteRaw(record.Value.Span);
-        var version = record.Type switch
-        {
-            RdbType.ExpiringHash => DumpFormat.Redis74,
-            RdbType.ValkeyExpiringHash => FieldTtls.Valkey9,
-            _ => DumpFormat.Redis70,
-        };
-        return
-        [
-            "RESTORE", record.Key, $"{record.ExpireAtMs}", DumpFormat.Finish(payload, version).ToArray(), "REPLACE",
-            "ABSTTL",
-        ];
-    }
-
-    private static RespReply Checked(RespReply reply) =>
-        reply.IsError && Array.Exists(s_passing, start => reply.Text.StartsWith(start, StringComparison.Ordinal))
-            ? throw new IOException($"the target replied {reply.Text}") : reply;
-
-    private async Task<string[]> ReadInfoAsync(CancellationToken stop) =>
-    [
-        .. (await Task.WhenAll(_servers.Select(server => server.PipelineAsync([["INFO", "server"]], stop))))
-            .SelectMany(replies => replies[0].Text.Split("\r\n")),
-    ];
-
-    private async Task<RespReply[]> SendAsync(
-        ulong database, IReadOnlyList<RdbRecord> records, Func<RdbRecord, KvBytes[]> commandFor, CancellationToken stop)
-    {
-        var replies = new RespReply[records.Count];
-        await Task.WhenAll(Enumerable.Range(0, records.Count).GroupBy(i => ServerOf(records[i].Key)).Select(async own =>
-        {
-            var received = await own.Key.PipelineAsync(database, [.. own.Select(i => commandFor(records[i]))], stop);
-            foreach (var (i, reply) in own.Zip(received))
-                replies[i] = Checked(reply);
-        }));
-        return replies;
-    }
-
-    private SourceServer ServerOf(KvBytes key) =>
-        HashSlot.Of(key.Span) is var slot && Array.Find(_servers, server => server.Holds(slot)) is { } found
-            ? found : throw new IOException($"no master of the target serves slot {slot}");
+    public void Dispose() => Router.Dispose();
 }

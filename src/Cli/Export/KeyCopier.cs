@@ -1,164 +1,175 @@
-using System.Runtime.CompilerServices;
 using ShardStore.Cli.Backup;
 using ShardStore.Cli.Import;
 using ShardStore.Client;
+using ShardStore.Engine;
 
 namespace ShardStore.Cli.Export;
 
-/// <summary>Makes keys of the target equal to the cluster's, or checks that they are. It always copies a whole key as
-/// it is now, so every step may be repeated.</summary>
-internal sealed class KeyCopier(TargetDatabases cluster, ExportOptions options, WorkProgress progress)
+/// <summary>Makes keys of the target equal to the cluster's. It always copies a whole key as it is now, so every step
+/// may be repeated. It first reads what the target has, and stops if the export has not written that.</summary>
+internal sealed class KeyCopier(ExportSides sides, ExportState state, ExportOptions options, WorkProgress progress)
 {
-    /// <summary>Their values are in memory at the same time.</summary>
-    private const int KeysAtOnce = 256;
-
     private const int LargeBytes = 1 << 20;
     private const int NamedKeysMax = 1_000;
 
-    private readonly Dictionary<(ulong, KvBytes), int> _largeCopies = [];
-    private readonly HashSet<(ulong, KvBytes)> _skipped = [];
-    private readonly HashSet<KvBytes> _libraries = [];
+    private readonly Dictionary<KeyName, int> _largeCopies = [];
+    private readonly LargeKeyCopier _large = new(sides, state);
 
-    public ExportTarget Target { get; set; } = null!;
+    /// <summary>The operator has asked to replace the keys of other clients too.</summary>
+    public bool Overwrites { get; set; }
 
-    /// <summary>The keys of the change streams, whose changes are not captured.</summary>
-    public HashSet<(ulong Database, KvBytes Key)> Excluded { get; set; } = [];
+    /// <summary>The last list that was copied in pieces. Elements are missed if its indexes shift meanwhile.</summary>
+    public KeyName? UnsettledList { get; set; }
 
     public long CopiedCount { get; private set; }
 
-    public async Task CopyAsync(ulong database, IEnumerable<KvBytes> keys, CancellationToken stop)
+    private WrittenKeys Written => state.Written;
+
+    public static BackupException Conflict(string what) => new(
+        $"another client has written {what} in the target, or the target has returned to an old state; the export has "
+        + "stopped to protect that data, and --restart discards it");
+
+    public Task DiscardUnfinishedAsync(CancellationToken stop) => _large.DiscardAsync(stop);
+
+    /// <param name="database">Where the keys are.</param>
+    /// <param name="keys">Must be distinct.</param>
+    /// <param name="haveChanged">False if the target probably has the keys already.</param>
+    /// <param name="stop">Cancels the copy.</param>
+    public async Task CopyAsync(ulong database, IEnumerable<KvBytes> keys, bool haveChanged, CancellationToken stop)
     {
-        foreach (var page in keys.Chunk(KeysAtOnce))
+        foreach (var page in keys.Chunk(ValueReader.KeysAtOnce))
         {
-            var records = await ReadAsync(database, page, stop);
-            var rejected = await Target.WriteAsync(database, records, stop);
-            foreach (var (record, error) in rejected)
-                Skip(database, record, error);
-            // An older value would pass for the current one.
-            await Target.WriteAsync(database, [.. rejected.Select(each => each.Record with { Value = default })], stop);
-            CopiedCount += records.Length - rejected.Count;
-            foreach (var record in records.Where(record => record.Value.Length >= LargeBytes))
-                NoteLarge(database, record);
-        }
-    }
-
-    /// <summary>Copies the keys of a resync, and deletes those that only the target has.</summary>
-    public async Task ResyncAsync(Func<KvBytes, bool> isCovered, CancellationToken stop)
-    {
-        await foreach (var (database, keys) in ScanBothAsync(isCovered, stop))
-            await CopyAsync(database, keys, stop);
-    }
-
-    public async Task CopyFunctionsAsync(CancellationToken stop)
-    {
-        var libraries = (await FetchLibrariesAsync(stop)).Loadable;
-        foreach (var library in libraries.Where(library => !_libraries.Contains(library.Source)))
-        {
-            if (await Target.LoadAsync(library, stop) is { } error)
-                Refuse($"the function library {library.Name}", error, "");
-        }
-        _libraries.Clear();
-        _libraries.UnionWith(libraries.Select(library => (KvBytes)library.Source));
-    }
-
-    /// <summary>The target may have lost all that it had.</summary>
-    public void ForgetFunctions() => _libraries.Clear();
-
-    public async Task VerifyAsync(CancellationToken stop)
-    {
-        var (count, different, names) = (0L, 0L, new List<string>());
-        await foreach (var (database, keys) in ScanBothAsync(key => true, stop))
-        {
-            var expected = await ReadAsync(database, keys.Where(key => !_skipped.Contains((database, key))), stop);
-            var (actual, nowMs) = (await Target.ReadAsync(database, expected, stop), cluster.First.LatestMs);
-            count += expected.Length;
-            foreach (var (one, _) in expected.Zip(actual).Where(pair => !AreEqual(pair.First, pair.Second, nowMs)))
+            foreach (var batch in await ValueReader.PlanAsync(sides.Readers, database, page, stop))
             {
-                if (different++ < 5)
-                    names.Add(one.Name);
+                if (batch is [{ Source.NeedsPieces: true } large])
+                    await CopyLargeAsync(large.Source, large.Target, haveChanged, stop);
+                else
+                    await CopyWholeAsync(batch, stop);
             }
         }
-        if (different > 0)
+    }
+
+    /// <summary>The digests of streams, JSON documents and filters leave out details that a copy keeps.</summary>
+    private static bool IsDigestComplete(KeySize key) => key.Type is "string" or "list" or "set" or "zset" or "hash";
+
+    private static KvBytes[] CommandFor(KvBytes key, KeyContent wanted, bool replaces)
+    {
+        if (wanted.Record is not { } record)
+            return ["DEL", key];
+        var payload = new RdbWriter(1 + record.Value.Length + DumpFormat.TailBytes);
+        payload.WriteByte((byte)record.Type);
+        payload.WriteRaw(record.Value.Span);
+        var version = record.Type switch
         {
-            throw new BackupException($"{different} of {count} keys differ, such as {string.Join(", ", names)}; is a "
-                + "client still writing to the cluster or to the target? --restart copies all keys again");
+            RdbType.ExpiringHash => DumpFormat.Redis74,
+            RdbType.ValkeyExpiringHash => FieldTtls.Valkey9,
+            _ => DumpFormat.Redis70,
+        };
+        KvBytes[] restore =
+            ["RESTORE", key, $"{record.ExpireAtMs}", DumpFormat.Finish(payload, version).ToArray(), "ABSTTL"];
+        return replaces ? [.. restore, "REPLACE"] : restore;
+    }
+
+    private async Task CopyWholeAsync(List<(KeySize Source, KeySize Target)> batch, CancellationToken stop)
+    {
+        List<Write> writes = [];
+        foreach (var ((source, _), (wanted, held)) in batch.Zip(await sides.ReadAsync(batch, nowMs: 0, stop)))
+        {
+            var isSame = wanted.IsSameAs(held);
+            if (!isSame)
+                RequireOwn(source.Name, held);
+            if (isSame && (!held.Exists || IsDigestComplete(source)))
+                Written.Record(source.Name, held.Fingerprint, held.Fingerprint);
+            else
+                writes.Add(new(source, wanted, held));
         }
-        var present = (await Target.FetchLibrariesAsync(stop)).Loadable.Select(library => (KvBytes)library.Source);
-        if (!options.SkipUnsupported && !_libraries.IsSubsetOf(present))
-            throw new BackupException("a function library is missing or different in the target");
-        progress.Say($"verified {count} keys: values and TTLs are equal"
-            + (_skipped.Count > 0 ? $"; {_skipped.Count} more were left out" : ""));
-    }
-
-    private static bool AreEqual(RdbRecord expected, RdbRecord actual, long nowMs)
-    {
-        var parts = ValueDigest.PartsOf(expected, isReplicated: true);
-        var digest = ValueDigest.Of(expected, nowMs, parts);
-        return digest == ValueDigest.Of(actual, nowMs, parts)
-            && (digest == 0 || expected.ExpireAtMs == actual.ExpireAtMs);
-    }
-
-    private async Task<ImportedLibraries> FetchLibrariesAsync(CancellationToken stop) =>
-        ImportedLibraries.OfDump(await cluster.First.ExecuteAnywhereAsync(["FUNCTION", "DUMP"], stop));
-
-    /// <summary>Lists the keys of the cluster, and then the target's keys that were not among them.</summary>
-    private async IAsyncEnumerable<(ulong Database, KvBytes[] Keys)> ScanBothAsync(
-        Func<KvBytes, bool> isWanted, [EnumeratorCancellation] CancellationToken stop)
-    {
-        var inTarget = await Target.FindUsedAsync(stop);
-        foreach (var database in (await cluster.FindUsedAsync(stop)).Union(inTarget))
+        if (writes is [])
+            return;
+        foreach (var (source, wanted, held) in writes.Where(write => write.Wanted.Record is not null))
+            Written.Record(source.Name, held.Fingerprint, wanted.Fingerprint);
+        var errors = await sides.Target.WriteAsync(writes[0].Source.Name.Database, writes.ConvertAll(write =>
+            write.Wanted.Refusal is null ? CommandFor(write.Source.Name.Key, write.Wanted, write.Held.Exists)
+                : ["EXISTS", write.Source.Name.Key]), stop);
+        foreach (var ((source, wanted, held), error) in writes.Zip(errors))
         {
-            HashSet<ulong> seen = [];
-            bool IsNew(KvBytes key) =>
-                isWanted(key) && !Excluded.Contains((database, key)) && seen.Add(ValueDigest.Hash(key.Span));
-            var source = new ImportTarget(await cluster.OpenAsync(database, stop));
-            await foreach (var keys in source.ScanAsync(slots: _ => true, stop))
-                yield return (database, Array.FindAll(keys, IsNew));
-            if (!inTarget.Contains(database))
-                continue;
-            await foreach (var keys in Target.ScanAsync(database, stop))
-                yield return (database, Array.FindAll(keys, IsNew));
+            if (wanted.Refusal is not null)
+                await SkipAsync(source, held, $"the cluster cannot return {source.Name} ({wanted.Refusal})", stop);
+            else if (error is not null)
+                await SkipAsync(source, held, $"the target rejected {source.Name} ({error})", stop);
+            else
+                NoteCopy(source, wanted.Exists);
         }
+        await RecordModulesAsync([.. writes.Where((write, i) => errors[i] is null)], stop);
     }
 
-    /// <summary>A key that changes between the two commands is in the stream, and will be copied again.</summary>
-    private async Task<RdbRecord[]> ReadAsync(ulong database, IEnumerable<KvBytes> keys, CancellationToken stop)
+    /// <summary>A module may store a value in another form than it has received, such as the numbers in JSON.</summary>
+    private async Task RecordModulesAsync(Write[] written, CancellationToken stop)
     {
-        var source = await cluster.OpenAsync(database, stop);
-        return await Task.WhenAll(keys.Select(async key =>
+        var modules = Array.FindAll(written, write => write.Wanted.Record?.Type == RdbType.Module);
+        var stored = await sides.Readers.Target.ReadAsync([.. modules.Select(write => write.Source)], nowMs: 0, stop);
+        foreach (var (write, content) in modules.Zip(stored))
+            Written.Record(write.Source.Name, write.Wanted.Fingerprint, content.Fingerprint);
+    }
+
+    private async Task CopyLargeAsync(KeySize source, KeySize target, bool hasChanged, CancellationToken stop)
+    {
+        var held = (await sides.Readers.Target.ReadAsync([target], nowMs: 0, stop))[0];
+        if (held.Exists && !(hasChanged && Written.Contains(source.Name, held.Fingerprint)))
         {
-            var dump = source.ExecuteAsync(key, ["DUMP", key], RawCommandKind.Read, stop).AsTask();
-            var expiry = source.ExecuteAsync(key, ["PEXPIRETIME", key], RawCommandKind.Read, stop).AsTask();
-            await Task.WhenAll(dump, expiry);
-            var record = ExportTarget.RecordOf(key, await dump, await expiry);
-            return FieldTtls.Convert(record, options.Format ?? Target.Format, options.DropFieldTtls, source.NowMs);
-        }));
+            var isSame = (await sides.Readers.Source.ReadAsync([source], nowMs: 0, stop))[0].IsSameAs(held);
+            if (!isSame)
+                RequireOwn(source.Name, held);
+            Written.Record(source.Name, held.Fingerprint, held.Fingerprint);
+            if (isSame && IsDigestComplete(source))
+                return;
+        }
+        if (await _large.CopyAsync(source, held, stop) is { } error)
+        {
+            await SkipAsync(source, held, $"the target rejected {source.Name} ({error})", stop);
+            return;
+        }
+        if (source.Type == "list")
+            UnsettledList = source.Name;
+        NoteCopy(source, exists: true);
     }
 
-    private void Skip(ulong database, RdbRecord record, string error)
+    private void RequireOwn(KeyName name, KeyContent held)
     {
-        var hasFieldTtls = record.Type is Engine.RdbType.ExpiringHash or Engine.RdbType.ValkeyExpiringHash;
-        if (_skipped.Add((database, record.Key)))
-            Refuse(record.Name, error, hasFieldTtls && !Target.HasFieldTtls ? "--drop-field-ttls, or " : "");
+        if (held.Exists && !Overwrites && !Written.Contains(name, held.Fingerprint))
+            throw Conflict($"the key {name}");
     }
 
-    private void Refuse(string what, string error, string remedy)
+    private async Task SkipAsync(KeySize source, KeyContent held, string problem, CancellationToken stop)
     {
         if (!options.SkipUnsupported)
-            throw new BackupException(
-                $"the target rejected {what} ({error}); use {remedy}--skip-unsupported to leave it out");
-        progress.Say($"left out {what}, which the target rejected: {error}");
+        {
+            var mayHaveFieldTtls = source.Type == "hash" && sides.Source.HasFieldTtls && !sides.Target.HasFieldTtls;
+            throw new BackupException($"{problem}; use {(mayHaveFieldTtls ? "--drop-field-ttls, or " : "")}"
+                + "--skip-unsupported to leave it out");
+        }
+        // An older value would pass for the current one.
+        if (held.Exists)
+            await sides.Target.WriteAsync(source.Name.Database, [["DEL", source.Name.Key]], stop);
+        Written.Record(source.Name, held.Fingerprint, WrittenKeys.Skipped);
+        progress.Say($"left out {source.Name}, because {problem}");
     }
 
-    private void NoteLarge(ulong database, RdbRecord record)
+    private void NoteCopy(KeySize source, bool exists)
     {
-        var copies = _largeCopies.GetValueOrDefault((database, record.Key)) + 1;
+        CopiedCount++;
+        if (!exists)
+            Written.Remove(source.Name);
+        if (source.Bytes < LargeBytes)
+            return;
+        var copies = _largeCopies.GetValueOrDefault(source.Name) + 1;
         if (copies > 1 || _largeCopies.Count < NamedKeysMax)
-            _largeCopies[(database, record.Key)] = copies;
+            _largeCopies[source.Name] = copies;
         if (copies == 3)
         {
-            progress.Say($"{record.Name} has {Quantity.Bytes(record.Value.Length)} and is copied as a whole whenever "
-                + "it changes, which delays the export");
+            progress.Say($"{source.Name} has {Quantity.Bytes(source.Bytes)} and is copied as a whole whenever it "
+                + "changes, which delays the export");
         }
     }
+
+    private sealed record Write(KeySize Source, KeyContent Wanted, KeyContent Held);
 }

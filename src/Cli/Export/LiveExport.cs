@@ -1,249 +1,104 @@
-using System.Diagnostics;
 using System.Text;
 using ShardStore.Cli.Backup;
-using ShardStore.Cli.Ctl;
 using ShardStore.Cli.Import;
-using ShardStore.Client;
-using ShardStore.Client.Requests;
-using ShardStore.Engine;
-using ShardStore.Node.Interfaces.Admin;
-using ShardStore.Node.Interfaces.Admin.Contracts;
-using ShardStore.Resp;
 
 namespace ShardStore.Cli.Export;
 
-internal sealed record ExportOptions(Uri Admin, NodeAddress Target, SourceAccess Access)
+/// <summary>An export to a server, from the check of its target to the deletion of its change stream.</summary>
+internal sealed class LiveExport : IDisposable
 {
-    public bool Follow { get; init; }
-    public bool Verify { get; init; }
-    public bool Restart { get; init; }
-    public bool SkipUnsupported { get; init; }
-    public bool DropFieldTtls { get; init; }
+    private readonly ExportOptions _options;
+    private readonly ExportState _state;
+    private readonly WorkProgress _progress;
+    private readonly ExportSides _sides;
 
-    /// <summary>Null to go by what the target says it is.</summary>
-    public RdbFormat? Format { get; init; }
-}
-
-/// <summary>Copies the cluster to a server, and then each key that a change stream names. The first entry that a new
-/// consumer gets is a resync of all keys, so the initial copy is no special case.</summary>
-internal sealed class LiveExport(
-    ExportOptions options, TargetDatabases cluster, ExportState state, WorkProgress progress)
-    : IDisposable
-{
-    private const string Group = "export";
-
-    /// <summary>A key that changes often is copied only once for so many entries.</summary>
-    private const int MergedChangesMax = 20_000;
-
-    private static readonly TimeSpan s_wait = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan s_reportPeriod = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan s_retryPause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan s_outageMax = TimeSpan.FromMinutes(1);
-
-    private readonly AdminClient _admin = new(options.Admin, ChangesCommand.Timeout);
-    private readonly KeyCopier _copier = new(cluster, options, progress);
-    private readonly string _name = $"export-{(uint)ValueDigest.Hash(Encoding.UTF8.GetBytes($"{options.Target}")):x8}";
-    private readonly Stopwatch _sinceReport = new();
-    private readonly Stopwatch _sinceFailure = new();
-    private string _shown = "";
-
-    private KvBytes StreamKey => ChangeDefinition.KeyPrefix + _name;
+    public LiveExport(ExportOptions options, TargetDatabases cluster, ExportState state, WorkProgress progress)
+    {
+        var name = state.Current.Stream
+            ?? $"export-{(uint)ValueDigest.Hash(Encoding.UTF8.GetBytes(state.Current.Target)):x8}";
+        (_options, _state, _progress, _sides) = (options, state, progress, new ExportSides(cluster, options, name));
+    }
 
     public async Task RunAsync(CancellationToken stop)
     {
-        _copier.Target = await ExportTarget.ConnectAsync(options.Target, options.Access, stop);
-        await PrepareAsync(stop);
+        var status = await _sides.Target.ConnectAsync(stop);
+        // A replica that has been promoted is the same target under another address.
+        if (_state.Current.Target != $"{_options.Target}"
+            && !_state.Current.RunIds.Split(',').Intersect(status.Ids.Concat(status.FormerIds)).Any())
+            throw _state.BelongsElsewhere();
+        _state.Current = _state.Current with { Target = $"{_options.Target}", Stream = _sides.Changes.Name };
         try
         {
-            await FollowThroughOutagesAsync(stop);
+            if (_state.Current.IsFinished && !_options.Restart && await _sides.Target.FindKeyAsync(stop) is not null)
+                await RepeatAsync(stop);
+            else
+                await ExportAsync(status, stop);
         }
-        catch (OperationCanceledException) when (options.Follow && stop.IsCancellationRequested)
+        finally
         {
-            progress.Say($"stopped: {_shown}");
-            progress.Say(
-                $"the cluster keeps capturing changes; resume the export, or run 'ctl changes delete {_name}'");
+            if (_sides.Changes.MayExist)
+            {
+                _progress.Say("the cluster keeps capturing changes; resume the export, or run "
+                    + $"'ctl changes delete {_sides.Changes.Name}'");
+            }
+        }
+    }
+
+    public void Dispose() => _sides.Dispose();
+
+    private async Task ExportAsync(TargetStatus status, CancellationToken stop)
+    {
+        var isStreamNew = await _sides.Changes.CreateAsync(stop);
+        if (_state.IsNew && await WhyUnsuitableAsync(stop) is { } reason)
+        {
+            if (isStreamNew)
+                await _sides.Changes.DeleteAsync(stop);
+            throw new BackupException($"the target {_options.Target} {reason}; nothing was written");
+        }
+        var follower = new ExportFollower(_sides, _state, _options, _progress);
+        await follower.PrepareAsync(status, isStreamNew, stop);
+        try
+        {
+            await follower.RunAsync(stop);
+        }
+        catch (OperationCanceledException) when (_options.Follow && stop.IsCancellationRequested)
+        {
+            _state.Save();
+            _progress.Say($"stopped: {follower.Status}");
             return;
         }
-        progress.Say($"caught up: {_copier.CopiedCount} keys copied");
-        if (options.Verify)
-            await _copier.VerifyAsync(stop);
-        await DeleteStreamAsync(stop);
+        if (_options.Verify)
+            await VerifyAsync(stop);
+        _state.Current = _state.Current with { IsFinished = true };
+        _state.Save();
+        await _sides.Changes.DeleteAsync(stop);
     }
 
-    public void Dispose()
+    /// <summary>Clients may be using the target by now, and even the keys that they have deleted must stay deleted.
+    /// </summary>
+    private async Task RepeatAsync(CancellationToken stop)
     {
-        _copier.Target?.Dispose();
-        _admin.Dispose();
-    }
-
-    private async Task PrepareAsync(CancellationToken stop)
-    {
-        var isDefined = await ReadStreamAsync(stop) is not null;
-        // The stream of an export that was given up says nothing about what has changed since.
-        if (!isDefined)
-            await cluster.First.ExecuteAsync(StreamKey, ["DEL", StreamKey], RawCommandKind.Write, stop);
-        await _admin.PutAsync(
-            $"changes/{_name}", new ChangeStreamRequest { AllDatabases = true }, AdminJson.Default.ChangeStreamRequest,
-            stop);
-        if (state.RunIds is null && await WhyUnsuitableAsync(stop) is { } reason)
+        if (await _sides.Changes.DescribeAsync(stop) is not null)
+            await _sides.Changes.DeleteAsync(stop);
+        if (!_options.Verify)
         {
-            if (!isDefined)
-                await DeleteStreamAsync(stop);
-            throw new BackupException($"the target {options.Target} {reason}; nothing was written");
+            throw new BackupException($"the export to {_options.Target} has already finished, so nothing was written; "
+                + "--verify compares both sides, and --restart discards what has changed in the target since");
         }
-        if (options.Restart || state.RunIds != _copier.Target.RunIds)
-            await StartOverAsync(_copier.Target.RunIds, stop);
+        _progress.Say("the export has already finished, so both sides are only compared");
+        await VerifyAsync(stop);
+    }
+
+    private async Task VerifyAsync(CancellationToken stop)
+    {
+        await new FunctionCopier(_sides, _state, _options, _progress).VerifyAsync(stop);
+        await new KeyComparison(_sides, _state.Written, _options.SkipUnsupported, _progress).RunAsync(stop);
     }
 
     /// <summary>The new stream appears in the target only if that is this cluster, whatever its address.</summary>
-    private async Task<string?> WhyUnsuitableAsync(CancellationToken stop)
-    {
-        var own = await _copier.Target.ReadAsync(0, [new RdbRecord(StreamKey, default, default, 0)], stop);
-        return !own[0].Value.IsEmpty ? "is this cluster"
-            : (await _copier.Target.FindUsedAsync(stop)).Count == 0 ? null
-            : "contains keys; export to an empty server, or resume an export with its --state directory";
-    }
-
-    /// <summary>Without its group, the stream begins with a resync of all keys.</summary>
-    private async Task StartOverAsync(string runIds, CancellationToken stop)
-    {
-        if (state.RunIds is not null && state.RunIds != runIds)
-            progress.Say("the target has restarted or failed over, so all keys are copied again");
-        await cluster.First.ExecuteAsync(
-            StreamKey, ["XGROUP", "DESTROY", StreamKey, Group], RawCommandKind.Write, stop);
-        _copier.ForgetFunctions();
-        state.Save(runIds);
-    }
-
-    private async Task FollowThroughOutagesAsync(CancellationToken stop)
-    {
-        for (var isFirst = true; ; isFirst = false)
-        {
-            try
-            {
-                if (!isFirst)
-                {
-                    _copier.Target.Dispose();
-                    _copier.Target = await ExportTarget.ConnectAsync(options.Target, options.Access, stop);
-                }
-                await FollowAsync(stop);
-                return;
-            }
-            catch (Exception failure) when (_sinceFailure.Elapsed < s_outageMax && failure is
-                (IOException and not BackupException) or ClientException { Kind: not ClientErrorKind.Refused })
-            {
-                if (!_sinceFailure.IsRunning)
-                    progress.Say($"{failure.Message}; trying again for {s_outageMax.TotalSeconds} s");
-                _sinceFailure.Start();
-                await Task.Delay(s_retryPause, stop);
-            }
-        }
-    }
-
-    /// <summary>Unless it follows, it returns when the target has all that was written before the copy ended.</summary>
-    private async Task FollowAsync(CancellationToken stop)
-    {
-        var cursor = cluster.First.Changes(_name).CursorOf(Group);
-        var (sinceCopy, lastNeeded) = (new Stopwatch(), (long?)null);
-        _sinceReport.Reset();
-        while (true)
-        {
-            var changes = await ReadAsync(cursor, stop);
-            var isReportDue = !_sinceReport.IsRunning || _sinceReport.Elapsed >= s_reportPeriod;
-            // A broken connection is replaced without notice.
-            if ((isReportDue || !options.Follow) && await _copier.Target.ReadRunIdsAsync(stop) is var runIds
-                && runIds != state.RunIds)
-            {
-                await StartOverAsync(runIds, stop);
-                (cursor, lastNeeded) = (cluster.First.Changes(_name).CursorOf(Group), null);
-                continue;
-            }
-            await ApplyAsync(changes, stop);
-            if (changes is [.., var last])
-                await cursor.TrySaveAsync(last);
-            _sinceFailure.Reset();
-            sinceCopy.Start();
-            if (isReportDue)
-                await ReportAsync(stop);
-            if (options.Follow)
-                continue;
-            if (lastNeeded is not null && (changes.Count == 0 || changes[^1].Sequence >= lastNeeded))
-                return;
-            lastNeeded ??= await FindLastNeededAsync(sinceCopy.Elapsed, stop);
-        }
-    }
-
-    /// <summary>Returns null while older changes have not reached the stream.</summary>
-    private async Task<long?> FindLastNeededAsync(TimeSpan age, CancellationToken stop)
-    {
-        if (await ReadStreamAsync(stop) is not { ConnectedSlots: HashSlot.Count } stream
-            || stream.DelaySeconds > age.TotalSeconds)
-            return null;
-        // The stream may have been read before a shard sent its last changes.
-        return (await ReadStreamAsync(stop))?.Partitions[0].LastSequence;
-    }
-
-    private static async Task<List<KeyChange>> ReadAsync(ChangeCursor cursor, CancellationToken stop)
-    {
-        var changes = await cursor.ReadAsync(s_wait, stop);
-        for (var count = changes.Count; count >= ChangeCursor.BatchEntries && changes.Count < MergedChangesMax;)
-        {
-            var more = await cursor.ReadAsync(TimeSpan.Zero, stop);
-            changes.AddRange(more);
-            count = more.Count;
-        }
-        return changes;
-    }
-
-    private async Task ApplyAsync(List<KeyChange> changes, CancellationToken stop)
-    {
-        var resyncs = changes.FindAll(change => change.Kind == ChangeKind.Resync);
-        if (resyncs.Count > 0)
-        {
-            progress.Say("copying all keys"
-                + (resyncs.Exists(each => each.Sequence > 0) ? " whose changes are missing" : ""));
-            await ReadStreamAsync(stop);
-            await _copier.ResyncAsync(key => resyncs.Exists(resync => resync.Covers(key)), stop);
-        }
-        foreach (var keys in changes.Except(resyncs).GroupBy(change => change.Database, change => change.Key))
-            await _copier.CopyAsync((ulong)keys.Key, keys.Distinct(), stop);
-    }
-
-    private async Task ReportAsync(CancellationToken stop)
-    {
-        _sinceReport.Restart();
-        await _copier.CopyFunctionsAsync(stop);
-        var status = $"{_copier.CopiedCount} keys copied, lag ";
-        try
-        {
-            var stream = await ReadStreamAsync(stop)
-                ?? throw new BackupException($"the change stream {_name} has been deleted; start the export again");
-            var own = stream.Groups.FirstOrDefault(group => group.Name == Group);
-            status += stream.ConnectedSlots < HashSlot.Count || own is null ? "unknown"
-                : $"{own.Lag} changes ({Quantity.Seconds(Math.Max(own.LagSeconds, stream.DelaySeconds))})";
-            status += stream.Problem is null ? "" : $"; {stream.Problem}";
-        }
-        catch (AdminProblemException unanswered)
-        {
-            status += $"unknown: {unanswered.Message}";
-        }
-        if (status != _shown)
-            progress.Say("following: " + (_shown = status));
-    }
-
-    /// <summary>Also notes which keys belong to change streams.</summary>
-    private async Task<ChangeStreamView?> ReadStreamAsync(CancellationToken stop)
-    {
-        var streams = await _admin.GetAsync("changes", AdminJson.Default.IReadOnlyListChangeStreamView, stop);
-        _copier.Excluded = [.. streams.SelectMany(
-            stream => stream.Partitions,
-            (stream, partition) => ((ulong)(stream.Database ?? 0), (KvBytes)partition.Key))];
-        return streams.FirstOrDefault(stream => stream.Name == _name);
-    }
-
-    private async Task DeleteStreamAsync(CancellationToken stop)
-    {
-        await _admin.DeleteAsync($"changes/{_name}", stop);
-        await cluster.First.ExecuteAsync(StreamKey, ["DEL", StreamKey], RawCommandKind.Write, stop);
-    }
+    private async Task<string?> WhyUnsuitableAsync(CancellationToken stop) =>
+        (await _sides.Readers.Target.FindTypesAsync(0, [_sides.Changes.Key], stop))[0].Exists ? "is this cluster"
+        : await _sides.Target.FindKeyAsync(stop) is { } key
+            ? $"contains keys, such as {key}; export to an empty server, or resume an export with its --state directory"
+            : null;
 }

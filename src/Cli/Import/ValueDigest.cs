@@ -27,16 +27,21 @@ internal enum DigestParts
 /// </summary>
 internal sealed class ValueDigest(KeyType type, long nowMs, DigestParts parts) : RdbVisitor
 {
-    private ulong _sum;
+    private ulong _expiringSum;
     private long _listIndex;
     private ulong _group;
     private ulong _consumer;
     private bool _isReleased;
 
+    public ulong Sum { get; private set; }
+
+    /// <summary>Leaves out the hash fields that have a TTL, so it does not depend on the time.</summary>
+    public ulong LastingSum => Sum - _expiringSum;
+
     private bool IsExact => parts.HasFlag(DigestParts.Unreplicated);
 
     public static ulong Of(RdbRecord record, long nowMs, DigestParts parts) =>
-        record.ExistsAt(nowMs) ? record.Visit(new ValueDigest(record.KeyType, nowMs, parts))._sum : 0;
+        record.ExistsAt(nowMs) ? record.Visit(new ValueDigest(record.KeyType, nowMs, parts)).Sum : 0;
 
     /// <summary>Returns the parts that an import keeps of a value.</summary>
     public static DigestParts PartsOf(RdbRecord source, bool isReplicated)
@@ -47,7 +52,10 @@ internal sealed class ValueDigest(KeyType type, long nowMs, DigestParts parts) :
                 ? DigestParts.SeenTimes : DigestParts.None);
     }
 
-    public override void OnString(ReadOnlySpan<byte> value) => Add(Hash(value));
+    public override void OnString(ReadOnlySpan<byte> value) => OnStringHash(Hash(value));
+
+    /// <summary>For a string whose <see cref="Hash"/> was computed in parts.</summary>
+    public void OnStringHash(ulong hash) => Add(hash);
 
     public override void OnJson(ReadOnlySpan<byte> text)
     {
@@ -74,8 +82,10 @@ internal sealed class ValueDigest(KeyType type, long nowMs, DigestParts parts) :
 
     public override void OnField(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, long expireAtMs)
     {
+        var before = Sum;
         if (expireAtMs == 0 || expireAtMs > nowMs)
             Add(Hash(name), Hash(value), (ulong)expireAtMs);
+        _expiringSum += expireAtMs == 0 ? 0 : Sum - before;
     }
 
     public override void OnScored(ReadOnlySpan<byte> member, double score) =>
@@ -131,6 +141,6 @@ internal sealed class ValueDigest(KeyType type, long nowMs, DigestParts parts) :
     private void Add(params ReadOnlySpan<ulong> numbers)
     {
         var hash = (Hash(MemoryMarshal.AsBytes(numbers)) + (ulong)type + 1) * 0x9E3779B97F4A7C15;
-        _sum += hash ^ (hash >> 29);
+        Sum += hash ^ (hash >> 29);
     }
 }

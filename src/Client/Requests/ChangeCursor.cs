@@ -17,6 +17,9 @@ internal sealed class ChangeCursor(KeyCalls calls, KvBytes group)
     /// <summary>Null if another client has positioned the group without saying how much it has read.</summary>
     private long? _sequence;
 
+    /// <summary>Continues after a position that the caller has stored itself.</summary>
+    internal void Seek(string id, long sequence) => (_id, _sequence) = (id, sequence);
+
     /// <summary>Returns nothing after the timeout. A call that fails has no effect, and may be repeated.</summary>
     internal async ValueTask<List<KeyChange>> ReadAsync(TimeSpan timeout, CancellationToken stop)
     {

@@ -10,7 +10,7 @@ namespace ShardStore.Cluster.Tests.Changes;
 [Collection(nameof(ChangeCollection))]
 [Trait("Category", Categories.Processes)]
 public sealed class LiveExportTests(StandaloneNodes nodes, Xunit.Abstractions.ITestOutputHelper output)
-    : ChangeScene(nodes)
+    : ExportScene(nodes)
 {
     private const string Library = "\"#!lua name=exported\\nredis.register_function('one', function() return 1 end)\"";
 
@@ -66,9 +66,13 @@ public sealed class LiveExportTests(StandaloneNodes nodes, Xunit.Abstractions.IT
         (await ExportAsync(redis.Port, "--verify")).Checked();
         Plain.Call("hsetex h ex 1000 fields 1 f v");
 
-        (await ExportAsync(redis.Port)).AssertRefused(1, "rejected 'h'", "--drop-field-ttls");
+        var rejected = await ExportAsync(redis.Port, "--restart");
+        rejected.AssertRefused(1, "rejected 'h'", "--drop-field-ttls");
+        Assert.Contains($"ctl changes delete {(await RelayedAsync()).Name}", rejected.Output);
         Assert.Contains("left out 'h'", (await ExportAsync(redis.Port, "--skip-unsupported", "--verify")).Checked());
-        await using (var export = Follow(redis.Port, "--drop-field-ttls"))
+        Assert.Contains("1 more were", (await ExportAsync(redis.Port, "--skip-unsupported", "--verify")).Checked());
+        (await ExportAsync(redis.Port, "--verify")).AssertRefused(1, "1 of 3 keys differ", "'h'");
+        await using (var export = Follow(redis.Port, "--drop-field-ttls", "--restart"))
             await export.WaitForLineAsync("following: ", Patience);
         target.Call("set d other");
         (await ExportAsync(redis.Port, "--drop-field-ttls", "--verify")).AssertRefused(1, "1 of 3 keys differ", "'d'");
@@ -98,22 +102,13 @@ public sealed class LiveExportTests(StandaloneNodes nodes, Xunit.Abstractions.IT
         await using var other = await LiveCluster.StartAsync(new() { Shards = 3, HasStandalonePorts = true });
         using var writing = new CancellationTokenSource(TimeSpan.FromMilliseconds(300));
         await WriteAsync(writing.Token);
-        Plain.Pipeline("json.set j $ [1]", "bf.add b 1");
+        Plain.Pipeline("json.set j $ [1]", "bf.add b 1", "setbit sparse 100000000 1");
+        (await Ctl.TryRunAsync(other.AdminPorts[0], ["changes", "create", "theirs"])).Checked();
 
         var result = await ExportAsync((isStandalone ? other.StandalonePorts : other.Ports)[0], "--verify");
 
         Assert.Contains("values and TTLs are equal", result.Checked());
     }
-
-    private string[] Arguments(int port, string[] options) =>
-    [
-        "export", "--admin", $"http://127.0.0.1:{Nodes.Cluster.AdminPorts[0]}",
-        "--state", Path.Combine(Folder, "state"),
-        "--to", $"redis://127.0.0.1:{port}", .. options,
-    ];
-
-    private Task<ToolResult> ExportAsync(int port, params string[] options) =>
-        InProcessCommand.RunAsync(Arguments(port, options));
 
     private ToolProcess Follow(int port, params string[] options) =>
         ToolProcess.Start("dotnet", [NodeProcess.Program, .. Arguments(port, ["--follow", .. options])]);

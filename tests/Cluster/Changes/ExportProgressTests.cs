@@ -1,0 +1,137 @@
+using ShardStore.Cluster.Tests.Standalone;
+using ShardStore.Resp;
+using ShardStore.Tests;
+using ShardStore.Tests.Nodes;
+using ShardStore.Tests.Redis;
+
+namespace ShardStore.Cluster.Tests.Changes;
+
+/// <summary>An export gets past large keys, failovers and moves.</summary>
+[Collection(nameof(ChangeCollection))]
+[Trait("Category", Categories.Processes)]
+public sealed class ExportProgressTests(StandaloneNodes nodes) : ExportScene(nodes)
+{
+    [ToolFact(RedisProcess.Path)]
+    public async Task Large_keys_of_every_type_are_copied_in_pieces_and_replaced()
+    {
+        using var redis = await RedisProcess.StartAsync(
+            "--proto-max-bulk-len", "16mb", "--client-query-buffer-limit", "4mb");
+        using var target = await RespClient.ConnectAsync(redis.Port);
+        var (filler, keys) = (new string('v', 60_000), (string[])["list", "set", "zset", "hash", "stream", "bits"]);
+        for (var i = 1; i <= 150; i++)
+        {
+            Plain.Pipeline($"rpush list {i}{filler}", $"sadd set {i}{filler}", $"zadd zset {i}.1 {i}{filler}",
+                $"hset hash f{i} {filler}", $"xadd stream {i}-0 f {filler}");
+        }
+        Plain.Pipeline("zadd zset -inf lowest", "setbit bits 100000000 1", "setbit bits 7 1",
+            "pexpireat list 9999999999000", "xgroup create stream g 0", "xreadgroup group g c count 2 streams stream >",
+            "xdel stream 1-0");
+        await using var export = await FollowAsync(redis.Port);
+
+        Plain.Pipeline("lset list 0 first", "set set small", "del zset", "setbit bits 7 0");
+        Assert.Equal(0, await export.StopAsync());
+        var output = (await ExportAsync(redis.Port, "--verify")).Checked();
+
+        Assert.Contains("verified 5 keys", output);
+        string[] reads =
+        [
+            "dbsize", "lindex list 0", "llen list", "pexpiretime list", "get set", "hlen hash", "xlen stream",
+            "xpending stream g", "strlen bits", "bitpos bits 1", $"exists {string.Join(' ', keys)}",
+        ];
+        Assert.Equal(Plain.Pipeline(reads), target.Pipeline(reads));
+        target.Call("hset hash f75 other");
+        (await ExportAsync(redis.Port, "--verify")).AssertRefused(1, "1 of 5 keys differ", "'hash'");
+    }
+
+    [ToolFact(RedisProcess.Path)]
+    public async Task A_copy_that_has_failed_is_resumed_and_writes_no_key_twice()
+    {
+        using var redis = await RedisProcess.StartAsync("--maxmemory", "2mb");
+        using var target = await RespClient.ConnectAsync(redis.Port);
+        Plain.Pipeline(Enumerable.Range(0, 3_000).Select(i => $"set k{i} {new string('v', 600)}"));
+        (await ExportAsync(redis.Port)).AssertRefused(1, "OOM");
+        Assert.NotEqual(":0", target.Call("dbsize"));
+        target.Call("config set maxmemory 0");
+
+        Assert.Contains("resuming the copy", (await ExportAsync(redis.Port, "--verify")).Checked());
+
+        Assert.Contains("cmdstat_restore:calls=3000,", target.Call("info commandstats"));
+    }
+
+    [ToolFact(RedisProcess.Path)]
+    public async Task An_export_waits_for_a_demoted_target_and_repairs_what_its_successor_lacks()
+    {
+        using var redis = await RedisProcess.StartAsync("--repl-diskless-sync-delay", "0");
+        using var other = await RedisProcess.StartAsync("--dir", Folder, "--replicaof", "127.0.0.1", $"{redis.Port}");
+        using var target = await RespClient.ConnectAsync(redis.Port);
+        using var successor = await RespClient.ConnectAsync(other.Port);
+        Plain.Call("mset changed old deleted old");
+        await using var export = await FollowAsync(redis.Port);
+        await PassMarkAsync(export, successor);
+        successor.Call("replicaof no one");
+        Plain.Call("set changed new");
+        await UntilAsync(export, () => target.Call("get changed") == "\"new\"");
+
+        target.Call($"replicaof 127.0.0.1 {Ports.Free(1)[0]}");
+        Plain.Call("del deleted");
+        await UntilAsync(export, () => export.Output.Contains("trying again"));
+        Assert.Equal(0, await export.StopAsync());
+
+        using var unrelated = await RedisProcess.StartAsync();
+        (await ExportAsync(unrelated.Port)).AssertRefused(1, "belongs to an export");
+        await using var resumed = await FollowAsync(other.Port);
+        await UntilAsync(resumed, () => successor.Pipeline("get changed", "exists deleted") is ["\"new\"", ":0"]);
+
+        successor.Call($"replicaof 127.0.0.1 {Ports.Free(1)[0]}");
+        await UntilAsync(resumed, () => resumed.Output.Contains("trying again"));
+        successor.Call("replicaof no one");
+        await PassMarkAsync(resumed, successor);
+    }
+
+    [ToolFact(RedisProcess.Path)]
+    public async Task An_export_follows_the_redirects_of_a_slot_that_is_moving()
+    {
+        using var from = await StartClusterNodeAsync("from", Ports.Free(1)[0]);
+        var bus = Ports.Free(1)[0];
+        using var to = await StartClusterNodeAsync("to", bus);
+        using var one = await RespClient.ConnectAsync(from.Port);
+        using var two = await RespClient.ConnectAsync(to.Port);
+        one.Pipeline("cluster addslotsrange 0 16383", $"cluster meet 127.0.0.1 {to.Port} {bus}");
+        await Waiting.UntilAsync(
+            () => Array.TrueForAll([one, two], node => node.Call("cluster info").Contains("state:ok")), Patience,
+            () => one.Call("cluster nodes"));
+        var (slot, fromId, toId) = (HashSlot.Of("a"u8), one.Call("cluster myid"), two.Call("cluster myid"));
+        await using var export = await FollowAsync(from.Port);
+
+        Assert.Equal("+OK", two.Call($"cluster setslot {slot} importing {fromId}"));
+        Assert.Equal("+OK", one.Call($"cluster setslot {slot} migrating {toId}"));
+        Plain.Call("set a asked");
+        await UntilAsync(export, () => two.Pipeline("asking", "get a")[1] == "\"asked\"");
+        Array.ForEach([two, one], node => node.Call($"cluster setslot {slot} node {toId}"));
+        Plain.Call("set a moved");
+        await UntilAsync(export, () => two.Call("get a") == "\"moved\"");
+
+        Assert.DoesNotContain("trying again", export.Output);
+    }
+
+    [ToolFact(RedisProcess.Path)]
+    public async Task An_export_continues_without_the_node_through_which_it_was_started()
+    {
+        using var redis = await RedisProcess.StartAsync();
+        using var target = await RespClient.ConnectAsync(redis.Port);
+        using var source = await Nodes.Cluster.ConnectStandaloneAsync(1);
+        await using var export = await FollowAsync(redis.Port);
+        await PassMarkAsync(export, target);
+
+        await Nodes.WithoutAsync(0, async () =>
+        {
+            await PassMarkAsync(export, target, source);
+            Assert.Equal("+OK", source.Call("flushall"));
+            await UntilAsync(export, () => target.Call("dbsize") == ":0");
+        });
+    }
+
+    private Task<RedisProcess> StartClusterNodeAsync(string name, int busPort) => RedisProcess.StartAsync(
+        "--dir", Directory.CreateDirectory(Path.Combine(Folder, name)).FullName, "--cluster-enabled", "yes",
+        "--cluster-port", $"{busPort}");
+}
