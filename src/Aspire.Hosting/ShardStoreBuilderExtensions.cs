@@ -8,6 +8,7 @@ public static class ShardStoreBuilderExtensions
     private const string Image = "shardstore";
     private const string NodeDirectory = "/data";
     private const int StandalonePort = 6379;
+    private const string PeerEndpointName = "peer";
     private const int PeerPort = 7101;
     private const int AdminPort = 8001;
 
@@ -103,16 +104,41 @@ public static class ShardStoreBuilderExtensions
         node.WithArgs("redis-server")
             .WithEnvironment("SHARDSTORE_ID", id)
             .WithEnvironment("SHARDSTORE_REQUIREPASS", store.PasswordParameter)
-            // A container gets a new host name in each run, but the resource's name stays its alias in the network.
-            .WithEnvironment("SHARDSTORE_ANNOUNCE_HOST", node.Resource.Name)
-            .WithEnvironment("SHARDSTORE_PEER_ANNOUNCE_HOST", node.Resource.Name)
-            .WithEnvironment("SHARDSTORE_JOIN",
-                () => string.Join(',', store.Nodes.Select(each => $"{each.Resource.Name}:{PeerPort}")))
+            .WithEnvironment(context => SetAddresses(store, node, context.EnvironmentVariables))
             .WithHttpEndpoint(targetPort: AdminPort, name: ShardStoreResource.AdminEndpointName)
             .WithUrlForEndpoint(ShardStoreResource.AdminEndpointName, url => url.DisplayText = "Dashboard")
             .WithHttpHealthCheck("/readyz", endpointName: ShardStoreResource.AdminEndpointName)
             .WithOtlpExporter();
+        // A publisher makes only declared endpoints reachable, and chooses their host names.
+        if (node.ApplicationBuilder.ExecutionContext.IsPublishMode)
+            node.WithEndpoint(PeerPort, PeerPort, name: PeerEndpointName);
         store.NodeConfigurations.ForEach(configure => configure(node));
+    }
+
+    /// <summary>A container gets a new host name in each run, but the resource's name stays its alias in the network.
+    /// </summary>
+    private static void SetAddresses(
+        ShardStoreResource store, IResourceBuilder<ContainerResource> node, Dictionary<string, object> variables)
+    {
+        if (!node.ApplicationBuilder.ExecutionContext.IsPublishMode)
+        {
+            variables["SHARDSTORE_ANNOUNCE_HOST"] = variables["SHARDSTORE_PEER_ANNOUNCE_HOST"] = node.Resource.Name;
+            variables["SHARDSTORE_JOIN"] =
+                string.Join(',', store.Nodes.Select(each => $"{each.Resource.Name}:{PeerPort}"));
+            return;
+        }
+        var join = new ReferenceExpressionBuilder();
+        foreach (var each in store.Nodes)
+        {
+            join.AppendLiteral(join.IsEmpty ? "" : ",");
+            join.Append($"{HostOf(each)}");
+            join.AppendLiteral($":{PeerPort}");
+        }
+        variables["SHARDSTORE_ANNOUNCE_HOST"] = variables["SHARDSTORE_PEER_ANNOUNCE_HOST"] = HostOf(node);
+        variables["SHARDSTORE_JOIN"] = join.Build();
+
+        static EndpointReferenceExpression HostOf(IResourceBuilder<ContainerResource> node) =>
+            node.GetEndpoint(PeerEndpointName).Property(EndpointProperty.Host);
     }
 
     /// <summary>The nodes of a cluster run one release, whether the image was selected before or after they were added.

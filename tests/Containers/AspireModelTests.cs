@@ -46,6 +46,25 @@ public sealed class AspireModelTests
     }
 
     [Fact]
+    public async Task Published_nodes_join_under_the_hosts_of_declared_endpoints()
+    {
+        var builder = DistributedApplication.CreateBuilder(new DistributedApplicationOptions
+        {
+            AssemblyName = "AppHost",
+            DisableDashboard = true,
+            Args = ["--operation", "publish"],
+        });
+        var store = builder.AddShardStore("store").WithNodes(2).Resource;
+        var context = new EnvironmentCallbackContext(builder.ExecutionContext, store);
+        foreach (var annotation in store.Annotations.OfType<EnvironmentCallbackAnnotation>())
+            await annotation.Callback(context);
+        string[] names = ["SHARDSTORE_PEER_ANNOUNCE_HOST", "SHARDSTORE_JOIN"];
+        Assert.Equal(
+            ["{store.bindings.peer.host}", "{store.bindings.peer.host}:7101,{store-2.bindings.peer.host}:7101"],
+            names.Select(name => ((IManifestExpressionProvider)context.EnvironmentVariables[name]).ValueExpression));
+    }
+
+    [Fact]
     public async Task Each_store_gets_a_password_that_fits_into_a_connection_string()
     {
         var first = await _builder.AddShardStore("a").Resource.PasswordParameter.GetValueAsync(default);
