@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using ShardStore.Client;
 
 namespace ShardStore.Cli.Import;
@@ -91,7 +92,7 @@ internal sealed class LiveImport(ImportRun run, IEnumerable<SourceServer> server
     private async Task CompareAsync(SourceServer server, ulong database, CancellationToken stop)
     {
         run.Progress.Begin($"verifying {server.Address}", totalBytes: 0);
-        HashSet<ulong> seen = [];
+        HashSet<UInt128> seen = [];
         await foreach (var page in server.ScanAsync(database, stop))
             await ComparePageAsync(page);
         await foreach (var page in (await run.TargetOfAsync(database, stop)).ScanAsync(server.Holds, stop))
@@ -99,7 +100,7 @@ internal sealed class LiveImport(ImportRun run, IEnumerable<SourceServer> server
 
         async Task ComparePageAsync(KvBytes[] page)
         {
-            var keys = Array.FindAll(page, key => seen.Add(ValueDigest.Hash(key.Span)));
+            var keys = Array.FindAll(page, key => seen.Add(BitConverter.ToUInt128(SHA256.HashData(key.Span))));
             var records = (await server.FetchAsync(database, keys, stop)).Select(fetched => fetched.Record).ToList();
             await run.CompareAsync(records, server, stop);
             run.Progress.Add(records.Sum(record => (long)record.Value.Length));

@@ -51,7 +51,9 @@ internal sealed class RdbFile(Stream file, string name) : IDisposable
     private long _expireAtMs;
 
     public string Name => name;
-    public long Length => file.Length;
+
+    /// <summary>Without the mark that may follow the content.</summary>
+    public long Length { get; } = RdbEnvelope.ContentLengthOf(file);
 
     /// <summary>The offset after the last record that was returned.</summary>
     public long Position => _windowEnd - _window.Length;
@@ -65,7 +67,9 @@ internal sealed class RdbFile(Stream file, string name) : IDisposable
     /// <summary>The database that is selected at the start of the replication stream.</summary>
     public ulong StreamDatabase { get; private set; }
 
-    public static RdbFile Open(string path) => !File.Exists(path)
+    public static RdbFile Open(string path) => Directory.Exists(path) && RdbEnvelope.HoldsAppendOnlyFiles(path)
+        ? throw new BackupException($"{path}: {RdbEnvelope.AppendOnlyProblem}")
+        : !File.Exists(path)
         ? throw new BackupException($"{path}: no such file; give an RDB file, or a URL such as redis://127.0.0.1:6379")
         : File.OpenRead(path) is { CanSeek: true } file ? new RdbFile(file, path)
         : throw new BackupException($"{path}: is a pipe, but it must be read twice; save it to a file first");
@@ -87,14 +91,14 @@ internal sealed class RdbFile(Stream file, string name) : IDisposable
     public ulong Verify()
     {
         if (ReadVersion() < FirstVersionWithChecksum)
-            return ChecksumOf(file, file.Length);
+            return ChecksumOf(file, Length);
         Span<byte> tail = stackalloc byte[1 + sizeof(ulong)];
-        file.Position = file.Length - tail.Length;
+        file.Position = Length - tail.Length;
         file.ReadExactly(tail);
         if (tail[0] != (byte)RdbOpcode.End)
-            throw Invalid($"the file is truncated; it ends after {file.Length} bytes without an end marker");
+            throw Invalid($"the file is truncated; it ends after {Length} bytes without an end marker");
         var stored = BinaryPrimitives.ReadUInt64LittleEndian(tail[1..]);
-        var actual = ChecksumOf(file, file.Length - sizeof(ulong));
+        var actual = ChecksumOf(file, Length - sizeof(ulong));
         // Redis writes 0 if rdbchecksum is off.
         return stored == 0 || stored == actual ? actual
             : throw Invalid($"the file is corrupt; its checksum is {actual:x16} instead of {stored:x16}");
@@ -111,8 +115,8 @@ internal sealed class RdbFile(Stream file, string name) : IDisposable
             if (TryReadItem() is { } record)
                 yield return record;
         }
-        if (file.Length - Position != tailBytes)
-            throw Invalid($"the file is corrupt; it has an end marker at offset {Position} of {file.Length}");
+        if (Length - Position != tailBytes)
+            throw Invalid($"the file is corrupt; it has an end marker at offset {Position} of {Length}");
     }
 
     public void Dispose() => file.Dispose();
@@ -126,14 +130,15 @@ internal sealed class RdbFile(Stream file, string name) : IDisposable
 
     private int ReadVersion()
     {
-        Span<byte> header = stackalloc byte[HeaderBytes];
+        Span<byte> start = stackalloc byte[RdbEnvelope.StartBytes];
         file.Position = 0;
-        header = header[..file.ReadAtLeast(header, HeaderBytes, throwOnEndOfStream: false)];
+        start = start[..file.ReadAtLeast(start, start.Length, throwOnEndOfStream: false)];
+        var header = start[..Math.Min(start.Length, HeaderBytes)];
         _isValkey = header.StartsWith("VALKEY"u8);
         var digits = header.StartsWith("REDIS"u8) ? header[5..] : _isValkey ? header[6..] : [];
-        return header.Length == HeaderBytes && int.TryParse(digits, out _version) ? _version
-            : throw Invalid(header is [0x1F, 0x8B, ..] ? "the file is compressed; unpack it with gunzip first"
-                : "this is not an RDB file, which begins with REDIS or VALKEY and a version");
+        if (header.Length < HeaderBytes || !int.TryParse(digits, out _version))
+            throw Invalid(RdbEnvelope.DescribeOther(start));
+        return RdbEnvelope.IsAppendOnly(start[HeaderBytes..]) ? throw Invalid(RdbEnvelope.AppendOnlyProblem) : _version;
     }
 
     /// <summary>The length of an item is not known in advance, so one that fails is read again with a larger window.

@@ -89,9 +89,15 @@ internal sealed class RecordWriter : IAsyncDisposable
     {
         try
         {
-            if (_keeps && await _target.ExistsAsync(record.Key, _stop))
+            var exists = await _target.ExistsAsync(record.Key, _stop);
+            if (_keeps && exists)
                 return;
-            await new LargeValues(_target, _stop).WriteAsync(Convert(record), record.Key, replaces: true);
+            var (values, source) = (new LargeValues(_target, _stop), Convert(record));
+            Task WriteAsAsync(KvBytes key) => values.WriteAsync(source, key, replaces: true);
+            // An interruption must neither destroy an old value nor leave a part of the new one to other clients.
+            await ((exists || _target.IsInUse) && values.TakesSteps(source)
+                ? StagedKey.WriteAsync(_target, record.Key, replaces: true, WriteAsAsync, _stop)
+                : WriteAsAsync(record.Key));
             Interlocked.Increment(ref _written);
         }
         catch (ClientException failure)

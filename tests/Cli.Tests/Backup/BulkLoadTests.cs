@@ -80,6 +80,24 @@ public sealed class BulkLoadTests(RestoreNode node)
     }
 
     [Fact]
+    public async Task An_import_that_cannot_finish_a_large_value_keeps_the_old_one()
+    {
+        using var client = await node.ConnectToEmptyAsync();
+        client.Pipeline(Enumerable.Range(0, 160).Select(i => $"rpush jobs {new string('v', 60_000)}"));
+        var file = node.NewPath();
+        await RestoreNode.RunAsync("", "export", "--admin", node.Admin, "--to", file);
+        // Without the bulk commands, the list is built with RPUSH, which then fails.
+        client.Pipeline("del jobs", "rpush jobs old", "acl setuser default -shardstore.load -rpush");
+
+        await node.ImportAsync("could not write the key 'jobs'", file, "--merge");
+        Assert.Equal([":1", ":1"], client.Pipeline("llen jobs", "dbsize"));
+
+        client.Call("acl setuser default +@all");
+        await node.ImportAsync("", file, "--merge", "--verify");
+        Assert.Equal([":160", ":1"], client.Pipeline("llen jobs", "dbsize"));
+    }
+
+    [Fact]
     public async Task Only_an_operator_may_load()
     {
         using var client = await node.ConnectToEmptyAsync();
