@@ -18,26 +18,32 @@ internal static class RedisServerVerb
             TreatUnmatchedTokensAsErrors = false,
         };
         var options = new SettingOptions(verb, RedisServerSettings.All);
-        verb.SetAction((parsed, stop) => parsed.UnmatchedTokens is [var unknown, ..]
-            ? throw Unsupported(unknown)
-            : hosts.RunNodeAsync(RedisServerSettings.Read(options.Given(parsed), environment), stop));
+        verb.SetAction((parsed, stop) =>
+        {
+            var given = options.Given(parsed);
+            string[] tuning = [.. parsed.UnmatchedTokens.Where(word => word != "").Select(TuningOptionOf)];
+            var node = RedisServerSettings.Read(given, tuning, environment);
+            return RedisServerSettings.DirectoryOf(given, node)
+                .RunNodeAsync(hosts, node, parsed.InvocationConfiguration.Output, stop);
+        });
         return verb;
     }
 
     /// <summary>Rewrites the arguments of this command as --name=value. Redis gives an option all words up to the next
     /// one, and also accepts an option and its value in one argument, which Testcontainers relies on. The parser
-    /// knows neither form, and would read a password that begins with @ as the name of a file.</summary>
+    /// knows neither form, and would read a password that begins with @ as the name of a file. Of a repeated option,
+    /// only the last value is kept.</summary>
     public static string[] Normalize(string[] arguments)
     {
         if (arguments is not [Name, .. var words])
             return arguments;
-        List<string> normal = [Name];
+        List<(string? Option, string[] Words)> normal = [(null, [Name])];
         for (var at = 0; at < words.Length;)
         {
             var word = words[at++];
             if (!IsOption(word) || word == "--help")
             {
-                normal.Add(word);
+                normal.Add((null, [word]));
                 continue;
             }
             var parts = word.Split([' ', '='], 2);
@@ -45,11 +51,16 @@ internal static class RedisServerVerb
             while (at < words.Length && !IsOption(words[at]))
                 values.Add(words[at++]);
             var joined = string.Join(' ', values);
-            normal.AddRange(joined.Length > 0 ? [$"{parts[0]}={joined}"]
-                : values.Count > 0 ? [parts[0], ""] : [parts[0]]);
+            normal.RemoveAll(earlier => parts[0].Equals(earlier.Option, StringComparison.OrdinalIgnoreCase));
+            normal.Add((parts[0], joined.Length > 0 ? [$"{parts[0]}={joined}"]
+                : values.Count > 0 ? [parts[0], ""] : [parts[0]]));
         }
-        return [.. normal];
+        return [.. normal.SelectMany(each => each.Words)];
     }
+
+    private static string TuningOptionOf(string word) =>
+        IsOption(word) && word[2..].Split('=')[0] is var name && RedisServerSettings.IsTuning(name)
+            ? name : throw Unsupported(word);
 
     private static bool IsOption(string word) => word.StartsWith("--", StringComparison.Ordinal);
 
@@ -64,6 +75,7 @@ internal static class RedisServerVerb
             ? $"the option '{word.Split('=')[0]}' is not supported"
             : $"'{word}' is not an option, and Redis configuration files are not supported";
         var accepted = string.Join(", ", RedisServerSettings.All.Select(setting => "--" + setting.Name));
-        return new UsageException($"{Name}: {problem}; the accepted options are {accepted}");
+        return new UsageException(
+            $"{Name}: {problem}; the accepted options are {accepted}, and those that only tune Redis");
     }
 }

@@ -62,6 +62,9 @@ public sealed class RedisServerTests
     [InlineData("--port|7001", "--port '7001' (from the command line): must differ from the port of SHARDSTORE_LISTEN")]
     [InlineData("--save|60", "--save '60' (from the command line): must be pairs of whole numbers")]
     [InlineData("--appendonly|maybe", "--appendonly 'maybe' (from the command line): must be one of yes, no")]
+    [InlineData("--daemonize|yes", "--daemonize 'yes' (from the command line): must be one of no")]
+    [InlineData("--replicaof|a|1", "the option '--replicaof' is not supported")]
+    [InlineData("--bind|127.0.0.1|192.0.2.1", "must be one IP address, loopback addresses, or a list")]
     [InlineData("--loglevel|loud", "--loglevel 'loud' (from the command line): must be one of debug")]
     [InlineData("--requirepass", "--requirepass <password> is missing its value")]
     [InlineData("--requirepass|--port|6400", "--requirepass <password> is missing its value")]
@@ -71,6 +74,51 @@ public sealed class RedisServerTests
         Assert.Equal((2, null), (run.ExitCode, run.Hosts.Node));
         Assert.Contains(text, run.Errors);
         Assert.DoesNotContain("sesame", run.Errors);
+    }
+
+    [Fact]
+    public async Task The_usual_options_of_Compose_files_are_accepted_and_the_last_value_counts()
+    {
+        var run = await RunAsync("--save|900|1|--save|300|10|--maxmemory|1mb|--MaxMemory 2mb|--daemonize|no|--logfile|"
+            + "|--tcp-keepalive|60|--lazyfree-lazy-expire yes|--dbfilename|a.rdb|--slowlog-log-slower-than|-1");
+
+        Assert.True(run.ExitCode == 0, run.Errors);
+        var node = run.Hosts.Node!;
+        Assert.Equal(("2mb", "-1"), (node.Parameters["maxmemory"], node.Parameters["slowlog-log-slower-than"]));
+        Assert.Equal(
+            ["save", "daemonize", "logfile", "tcp-keepalive", "lazyfree-lazy-expire"],
+            node.RedisServer!.IgnoredOptions);
+    }
+
+    [Theory]
+    [InlineData("--bind|0.0.0.0|--protected-mode|no", "0.0.0.0", "0.0.0.0")]
+    [InlineData("--bind|*|-::*", "0.0.0.0", "0.0.0.0")]
+    [InlineData("--bind|::1|127.0.0.1", "127.0.0.1", "127.0.0.1")]
+    [InlineData("--bind|192.0.2.1", "192.0.2.1", "127.0.0.1")]
+    [InlineData("--protected-mode|yes", "127.0.0.1", "127.0.0.1")]
+    [InlineData("--protected-mode|yes|--requirepass|sesame", "0.0.0.0", "0.0.0.0")]
+    public async Task No_port_is_more_open_than_Redis_would_be(string arguments, string standalone, string cluster)
+    {
+        var node = (await RunAsync(arguments)).Hosts.Node!;
+        Assert.Equal(($"{standalone}:6379", $"{cluster}:7001"), ($"{node.StandaloneListen}", $"{node.Listen}"));
+    }
+
+    [Theory]
+    [InlineData("lost+found", "")]
+    [InlineData("identity", "")]
+    [InlineData("shards", "")]
+    [InlineData(".gitkeep", "shardstore-data")]
+    [InlineData("appendonly.aof", null)]
+    public async Task A_node_gets_a_subdirectory_beside_other_files(string file, string? expected)
+    {
+        var folder = _environment["SHARDSTORE_DIR"] = Directory.CreateTempSubdirectory("shardstore-test-").FullName;
+        await File.WriteAllTextAsync(Path.Combine(folder, file), "");
+
+        var run = await RunAsync("--appendonly|yes");
+
+        Directory.Delete(folder, recursive: true);
+        Assert.Equal(expected is null ? null : Path.Combine(folder, expected), run.Hosts.Node?.Dir);
+        Assert.Equal(expected is null, run.Errors.Contains("contains append-only files"));
     }
 
     [Fact]

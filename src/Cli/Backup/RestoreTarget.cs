@@ -68,10 +68,13 @@ internal sealed class RestoreTarget : IAsyncDisposable
         return await ConnectAsync(endpoints, needsTls ? tls : null, stop);
     }
 
+    public static Task<RestoreTarget> ConnectAsync(
+        IReadOnlyList<string> endpoints, ClientTls? tls, CancellationToken stop) =>
+        ConnectAsync(endpoints, tls, ClientLogin.Read(), stop);
+
     public static async Task<RestoreTarget> ConnectAsync(
-        IReadOnlyList<string> endpoints, ClientTls? tls, CancellationToken stop)
+        IReadOnlyList<string> endpoints, ClientTls? tls, ClientLogin? login, CancellationToken stop)
     {
-        var login = ClientLogin.Read();
         return await ConnectAsync(
             new ClientOptions
             {

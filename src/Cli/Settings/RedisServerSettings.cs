@@ -20,6 +20,23 @@ internal static class RedisServerSettings
         text => new Parsed<string>(text))
     { DefaultWords = "the stored password, if there is one" };
 
+    private static readonly Setting<string> DbFileName = SettingKinds.Path("dbfilename",
+        "RDB file in --dir that is loaded at the first start. It is never written.") with
+    { Default = new Parsed<string>("dump.rdb") };
+
+    private static readonly Setting<string> AppendOnly = Ignored("appendonly", NoEffect, "yes", "no");
+
+    /// <summary>These options, and those that begin with one and a dash, concern only how Redis does its work.
+    /// </summary>
+    private static readonly string[] s_tuning =
+    [
+        "active-defrag", "active-expire-effort", "activedefrag", "activerehashing", "always-show-logo", "aof",
+        "appenddirname", "appendfilename", "auto-aof", "dynamic-hz", "hash-max", "hz", "ignore-warnings", "io-threads",
+        "lazyfree", "lfu", "list-compress-depth", "list-max", "logfile", "maxclients", "maxmemory-samples",
+        "no-appendfsync-on-rewrite", "pidfile", "rdb", "rdbchecksum", "rdbcompression", "repl", "set-max",
+        "stop-writes-on-bgsave-error", "stream-node-max", "supervised", "tcp-backlog", "tcp-keepalive", "zset-max",
+    ];
+
     private static readonly Setting<string>[] s_ignored =
     [
         new("save", "seconds changes", "pairs of whole numbers, or an empty string", NoEffect,
@@ -27,8 +44,10 @@ internal static class RedisServerSettings
                 && words.All(word => uint.TryParse(word, CultureInfo.InvariantCulture, out _))
                 ? new Parsed<string>(text) : null)
         { DefaultWords = "none" },
-        Ignored("appendonly", "yes", "no"),
-        Ignored("appendfsync", "always", "everysec", "no"),
+        AppendOnly,
+        Ignored("appendfsync", NoEffect, "always", "everysec", "no"),
+        Ignored("daemonize", "The node always runs in the foreground.", "no"),
+        Ignored("cluster-enabled", "The standalone port never redirects.", "no"),
     ];
 
     private static readonly Setting<LogLevel> LogLevel =
@@ -39,12 +58,28 @@ internal static class RedisServerSettings
     [
         NodeSettings.Dir,
         .. ServerSettings.All.Where(setting => setting.Name
-            is "maxmemory" or "maxmemory-policy" or "databases" or "notify-keyspace-events" or "timeout"),
+            is "maxmemory" or "maxmemory-policy" or "databases" or "notify-keyspace-events" or "timeout"
+            or "slowlog-log-slower-than" or "slowlog-max-len" or "latency-monitor-threshold" or "acllog-max-len"),
     ];
 
-    public static IReadOnlyList<Setting> All { get; } = [Port, RequirePass, .. s_ignored, LogLevel, .. s_shared];
+    public static IReadOnlyList<Setting> All { get; } =
+    [
+        Port, RequirePass, RedisBinding.Bind, RedisBinding.ProtectedMode, DbFileName, .. s_ignored, LogLevel,
+        .. s_shared,
+    ];
 
-    public static NodeOptions Read(IReadOnlyDictionary<string, string> given, Func<string, string?> environment)
+    public static bool IsTuning(string option) =>
+        Array.Exists(s_tuning, name => option == name || option.StartsWith(name + '-', StringComparison.Ordinal));
+
+    public static RedisDirectory DirectoryOf(IReadOnlyDictionary<string, string> given, NodeOptions node)
+    {
+        var redis = new SettingValues(given, name => null, file: null);
+        var isAppendOnly = redis.TryGet(AppendOnly, out var word) && word[0] is ('y' or 'Y');
+        return new RedisDirectory(node.Dir, redis.Get(DbFileName), isAppendOnly);
+    }
+
+    public static NodeOptions Read(
+        IReadOnlyDictionary<string, string> given, IEnumerable<string> tuning, Func<string, string?> environment)
     {
         // Kubernetes sets SHARDSTORE_PORT to a URL if there is a service of that name.
         var redis = new SettingValues(given, name => name == RequirePass.Variable ? environment(name) : null, null);
@@ -54,30 +89,33 @@ internal static class RedisServerSettings
             translated[ServerSettings.LogLevel.Name] = given[LogLevel.Name];
         if (!node.TryGet(NodeSettings.Id, out _))
             translated[NodeSettings.Id.Name] = DefaultId;
-        if (StandaloneAddress(redis, node) is { } standalone)
+        var hasPassword = (redis.TryGet(RequirePass, out var password) && password.Length > 0)
+            || AccessSettings.IsClosed(node);
+        var bound = RedisBinding.Translate(redis, node, hasPassword, translated);
+        if (StandaloneAddress(redis, node, bound) is { } standalone)
             translated[NodeSettings.StandaloneListen.Name] = standalone.ToString();
         var options = NodeOptionsReader.Read(node, environment);
         return options with
         {
             Access = WithPassword(options.Access, redis),
             RedisServer = new RedisServerOptions(
-                [.. s_ignored.Where(setting => redis.TryGet(setting, out _)).Select(setting => setting.Name)]),
+                [.. s_ignored.Where(each => redis.TryGet(each, out _)).Select(each => each.Name), .. tuning]),
         };
     }
 
     /// <summary>Null if the node's own settings name the standalone port, so that one with TLS gets no plaintext port
     /// beside it.</summary>
-    private static IPEndPoint? StandaloneAddress(SettingValues redis, SettingValues node)
+    private static IPEndPoint? StandaloneAddress(SettingValues redis, SettingValues node, IPAddress? bound)
     {
-        var isSet = node.TryGet(NodeSettings.StandaloneListen, out _)
+        var isSet = node.TryGet(NodeSettings.StandaloneListen, out var own)
             || node.TryGet(TlsSettings.StandaloneListen, out _);
         if (isSet && !redis.TryGet(Port, out _))
-            return null;
+            return own is null || bound is null ? null : new IPEndPoint(bound, own.Port);
         var port = redis.Get(Port);
         Setting<IPEndPoint>[] others = [NodeSettings.Listen, NodeSettings.PeerListen, NodeSettings.AdminListen];
         return others.FirstOrDefault(other => node.Get(other).Port == port) is { } taken
             ? throw new UsageException(redis.Refusal(Port, $"must differ from the port of {taken.Variable}"))
-            : new IPEndPoint(node.Get(NodeSettings.Listen).Address, port);
+            : new IPEndPoint(bound ?? node.Get(NodeSettings.Listen).Address, port);
     }
 
     private static AccessOptions WithPassword(AccessOptions access, SettingValues redis)
@@ -90,8 +128,8 @@ internal static class RedisServerSettings
                 + $"{AccessSettings.PasswordFile.Variable} or {AccessSettings.UsersFile.Variable}; remove one of them");
     }
 
-    private static Setting<string> Ignored(string name, params string[] words) =>
-        new(name, "word", "one of " + string.Join(", ", words), NoEffect,
+    private static Setting<string> Ignored(string name, string help, params string[] words) =>
+        new(name, "word", "one of " + string.Join(", ", words), help,
             text => words.Contains(text, StringComparer.OrdinalIgnoreCase) ? new Parsed<string>(text) : null)
         { DefaultWords = "none" };
 }

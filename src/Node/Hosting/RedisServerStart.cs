@@ -34,8 +34,9 @@ internal sealed partial class RedisServerStart(NodeRuntime node, RedisServerOpti
         Ready(node.Logger, standalone.Port, node.Options.AdminListen.Port);
     }
 
+    /// <summary>Testcontainers for Go also waits for the asterisk with which Redis marks a notice.</summary>
     [LoggerMessage(EventId = 4091, Level = LogLevel.Information,
-        Message = "Ready to accept connections on port {Port}; the dashboard is on port {AdminPort}")]
+        Message = "* Ready to accept connections on port {Port}; the dashboard is on port {AdminPort}")]
     private static partial void Ready(ILogger logger, int port, int adminPort);
 
     [LoggerMessage(EventId = 4092, Level = LogLevel.Warning,
@@ -44,6 +45,6 @@ internal sealed partial class RedisServerStart(NodeRuntime node, RedisServerOpti
     private static partial void NoPassword(ILogger logger);
 
     [LoggerMessage(EventId = 4093, Level = LogLevel.Information,
-        Message = "--{Option} has no effect, because every write is on disk before it is acknowledged")]
+        Message = "--{Option} has no effect in ShardStore")]
     private static partial void Ignored(ILogger logger, string option);
 }

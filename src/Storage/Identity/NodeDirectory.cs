@@ -60,6 +60,9 @@ public sealed class NodeDirectory : IDisposable
         }
     }
 
+    /// <summary>Whether an entry of that name may be in a directory that belongs to nobody yet.</summary>
+    public static bool IsHarmless(string name) => Harmless.Contains(name) || DirectoryRemover.IsLeftover(name);
+
     /// <summary>Binds a free directory, or checks that a bound one is this node's. A node number of 0 is replaced by
     /// the one the cluster gave, any other stays for good. The disk id is drawn here, once.</summary>
     public void Bind(NodeIdentity wanted)
@@ -101,7 +104,7 @@ public sealed class NodeDirectory : IDisposable
         foreach (string file in Directory.GetFiles(Path).Where(file => file != IdentityFile))
         {
             string name = System.IO.Path.GetFileName(file);
-            if (!Harmless.Contains(name) && !DirectoryRemover.IsLeftover(name))
+            if (!IsHarmless(name))
                 File.Delete(file);
         }
         foreach (string directory in Directory.GetDirectories(Path))
@@ -153,7 +156,7 @@ public sealed class NodeDirectory : IDisposable
     private static void RefuseForeign(string path)
     {
         string? foreign = Directory.EnumerateFileSystemEntries(path).Select(entry => System.IO.Path.GetFileName(entry))
-            .Where(name => !Harmless.Contains(name) && !DirectoryRemover.IsLeftover(name))
+            .Where(name => !IsHarmless(name))
             .Order(StringComparer.Ordinal).FirstOrDefault();
         if (foreign != null)
         {

@@ -26,11 +26,11 @@ internal sealed class InProcessCommand : IRunningCommand, IHosts
     private readonly Task<int> _run;
     private int _abruptCode;
 
-    private InProcessCommand(string[] arguments)
+    private InProcessCommand(string[] arguments, Func<string, string?> environment)
     {
         if (arguments.Intersect(s_processOptions).FirstOrDefault() is { } option)
             throw new ArgumentException($"{option} applies to a whole process; use {nameof(NodeProcess)}");
-        _run = Task.Run(() => ExecuteAsync(arguments));
+        _run = Task.Run(() => ExecuteAsync(arguments, environment));
         _exit = new ExitWatch(
             $"shardstore {string.Join(' ', arguments)}", () => HasExited ? ExitCode : null, () => Errors + Output);
         _ = _run.ContinueWith(_ => _exit.RecordExit(), TaskScheduler.Default);
@@ -41,7 +41,12 @@ internal sealed class InProcessCommand : IRunningCommand, IHosts
     public bool HasExited => _run.IsCompleted;
     public int ExitCode => HasExited ? _run.Result : throw new InvalidOperationException("the command still runs");
 
-    public static InProcessCommand Start(params IEnumerable<string> arguments) => new([.. arguments]);
+    public static InProcessCommand Start(params IEnumerable<string> arguments) =>
+        new([.. arguments], Environment.GetEnvironmentVariable);
+
+    /// <summary>The command sees only the given environment variables.</summary>
+    public static InProcessCommand StartWith(Dictionary<string, string> variables, params string[] arguments) =>
+        new(arguments, variables.GetValueOrDefault);
 
     /// <summary>Runs a command that exits by itself.</summary>
     public static async Task<ToolResult> RunAsync(params IEnumerable<string> arguments)
@@ -120,11 +125,11 @@ internal sealed class InProcessCommand : IRunningCommand, IHosts
         _ = _stop.CancelAsync();
     }
 
-    private async Task<int> ExecuteAsync(string[] arguments)
+    private async Task<int> ExecuteAsync(string[] arguments, Func<string, string?> environment)
     {
         try
         {
-            var root = CommandLine.Build(this, Environment.GetEnvironmentVariable);
+            var root = CommandLine.Build(this, environment);
             var code = await CommandLine.RunAsync(arguments, root, _output, _errors, _stop.Token);
             return _abruptCode == 0 ? code : _abruptCode;
         }
