@@ -8,7 +8,7 @@ namespace ShardStore.Storage.Log;
 /// the log's salt. All numbers are little-endian.
 /// <code>
 /// segment  magic:4 version:4 salt:8 number:8 firstSequence:8 capacity:8 zero:20 crc:4
-/// batch    magic:4 bodyBytes:4 sequence:8 records:4 zero:8 crc:4
+/// batch    magic:4 bodyBytes:4 sequence:8 records:4 nonZeroBytes:4 zero:4 crc:4
 /// record   crc:4 payloadBytes:4 stream:8 position:8 tag:8 type:1 kind:1 zero:2 sequenceLow:4 payload
 /// </code></summary>
 internal static class LogFormat
@@ -27,13 +27,16 @@ internal static class LogFormat
 
     public static uint Seed(ulong salt) => (uint)(salt ^ (salt >> 32));
 
-    public static void WriteBatchHeader(Span<byte> into, ulong salt, ulong sequence, int records, int bodyBytes)
+    public static int CountNonZero(ReadOnlySpan<byte> bytes) => bytes.Length - bytes.Count((byte)0);
+
+    public static void WriteBatchHeader(Span<byte> into, ulong salt, LogBatchHeader header)
     {
         into[..BatchHeaderBytes].Clear();
         BinaryPrimitives.WriteUInt32LittleEndian(into, BatchMagic);
-        BinaryPrimitives.WriteInt32LittleEndian(into[4..], bodyBytes);
-        BinaryPrimitives.WriteUInt64LittleEndian(into[8..], sequence);
-        BinaryPrimitives.WriteInt32LittleEndian(into[16..], records);
+        BinaryPrimitives.WriteInt32LittleEndian(into[4..], header.BodyBytes);
+        BinaryPrimitives.WriteUInt64LittleEndian(into[8..], header.Sequence);
+        BinaryPrimitives.WriteInt32LittleEndian(into[16..], header.Records);
+        BinaryPrimitives.WriteInt32LittleEndian(into[20..], header.NonZeroBytes);
         BinaryPrimitives.WriteUInt32LittleEndian(into[28..], Crc32C.Compute(into[..28], Seed(salt)));
     }
 
@@ -48,10 +51,12 @@ internal static class LogFormat
         header = new LogBatchHeader(
             BinaryPrimitives.ReadUInt64LittleEndian(from[8..]),
             BinaryPrimitives.ReadInt32LittleEndian(from[16..]),
-            BinaryPrimitives.ReadInt32LittleEndian(from[4..]));
+            BinaryPrimitives.ReadInt32LittleEndian(from[4..]),
+            BinaryPrimitives.ReadInt32LittleEndian(from[20..]));
         return header.Records >= 0 && header.BodyBytes is >= 0 and <= BatchBytesMax;
     }
 }
 
-/// <summary>The head of a batch: its number in the log, one more than the batch before.</summary>
-internal readonly record struct LogBatchHeader(ulong Sequence, int Records, int BodyBytes);
+/// <summary>The head of a batch: its number in the log, one more than the batch before. Releases before 1.6.0 write
+/// 0 for the non-zero bytes of the body, and ignore that field.</summary>
+internal readonly record struct LogBatchHeader(ulong Sequence, int Records, int BodyBytes, int NonZeroBytes);

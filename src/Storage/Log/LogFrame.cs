@@ -56,7 +56,11 @@ internal sealed class LogFrame(ulong salt)
     public void End(ulong sequence)
     {
         Take(LogFormat.Align(Length) - Length).Clear();
-        LogFormat.WriteBatchHeader(_bytes, salt, sequence, _records, Length - LogFormat.BatchHeaderBytes);
+        var nonZeroBytes = LogFormat.CountNonZero(_bytes.AsSpan(LogFormat.BatchHeaderBytes.._used));
+        foreach (var (_, payload) in _apart)
+            nonZeroBytes += LogFormat.CountNonZero(payload.Span);
+        LogFormat.WriteBatchHeader(
+            _bytes, salt, new(sequence, _records, Length - LogFormat.BatchHeaderBytes, nonZeroBytes));
     }
 
     public void WriteTo(IFile file, long offset)

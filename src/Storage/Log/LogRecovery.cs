@@ -6,7 +6,8 @@ namespace ShardStore.Storage.Log;
 /// only the last one can be torn. The scan of a segment stops at the first bytes that are not the next batch. In the
 /// newest segment they are cut off, but only if no later batch follows anywhere behind them: one that does proves
 /// that the batch here had been synced and was damaged since. In an older segment the next one's first batch number
-/// gives the same proof. What is cut is zeroed, so that the next start does not have to judge it again.</summary>
+/// gives the same proof. The bytes must also look like a <see cref="TornWrite"/>. What is cut is zeroed, so that the
+/// next start does not have to judge it again.</summary>
 internal sealed class LogRecovery(IFileSystem files, string directory, AppendLogOptions options)
 {
     private readonly List<FoundSegment> _found = [];
@@ -195,6 +196,9 @@ internal sealed class LogRecovery(IFileSystem files, string directory, AppendLog
                 throw new StorageCorruptException(segment.File.Path, segment.Tail,
                     $"batch {NextSequence}, which was synced because batch {header.Sequence} follows at {offset}");
         }
+        if (!new TornWrite(window, segment.Tail, Salt).Explains(NextSequence))
+            throw new StorageCorruptException(segment.File.Path, segment.Tail,
+                $"batch {NextSequence}, which was written completely and may have been acknowledged");
     }
 
     // What a killed process wrote but did not sync was just read from the cache of the system, and the caller will

@@ -56,6 +56,20 @@ public sealed class AppendLogCrashTests : IDisposable
     }
 
     [Fact]
+    public void A_flip_of_any_bit_in_the_last_batch_is_refused()
+    {
+        _files.Append(1, 1, 2);
+        var (start, end) = CommitAndMeasure(() => _files.Append(2, 1, 3, payloadBytes: 13));
+        var whole = (byte[])_files.Segment().Bytes.Clone();
+        for (var bit = 8 * start; bit < 8 * end; bit++)
+        {
+            _files.Segment().Bytes = (byte[])whole.Clone();
+            _files.Segment().Bytes[bit / 8] ^= (byte)(1 << (bit % 8));
+            Assert.Equal(start, Assert.Throws<StorageCorruptException>(_files.Reopen).Offset);
+        }
+    }
+
+    [Fact]
     public void A_zeroed_sector_in_the_middle_is_refused()
     {
         for (var position = 1UL; position <= 30; position++)
@@ -138,7 +152,7 @@ public sealed class AppendLogCrashTests : IDisposable
         _files.Append(1, 1, 1);
         var committed = LogModel.Describe(_files.Log);
         var (start, _) = CommitAndMeasure(() => _files.Commit(batch => batch.Append(1, 2, 1, 1, stolen)));
-        _files.Segment().Bytes[start] ^= 1;
+        _files.Segment().Bytes.AsSpan(start..512).Clear();
         _files.Reopen();
         Assert.Equal(committed, LogModel.Describe(_files.Log));
     }
