@@ -22,6 +22,7 @@ public sealed class AppendLog : IDisposable
     private readonly ulong _salt;
     private volatile Exception? _failure;
     private volatile bool _canShrink;
+    private long _indexBytes;
 
     private AppendLog(LogRecovery recovered, LogSegments segments, AppendLogOptions options)
     {
@@ -41,8 +42,11 @@ public sealed class AppendLog : IDisposable
 
     public LogCounters Counters { get; } = new();
 
-    /// <summary>Opens the log of a directory, or makes an empty one. A batch torn by a crash is cut off; damage
-    /// anywhere before the last batch throws <see cref="StorageCorruptException"/> and changes nothing.</summary>
+    /// <summary>The memory that records where the entries are.</summary>
+    public long IndexBytes => Volatile.Read(ref _indexBytes);
+
+    /// <summary>Opens the log of a directory, or makes an empty one. A batch torn by a crash is cut off; any
+    /// other corruption throws <see cref="StorageCorruptException"/> and changes nothing.</summary>
     public static AppendLog Open(IFileSystem files, string directory, AppendLogOptions options)
     {
         options.Validate();
@@ -71,6 +75,7 @@ public sealed class AppendLog : IDisposable
                 isPrepared = true;
                 Counters.CountCommit(_writer.FrameBytes, copiedBytes, _writer.Write());
                 _canShrink = _writer.CanShrink;
+                Volatile.Write(ref _indexBytes, _index.SlotBytes);
             }
             catch (Exception error) when (isPrepared || error is not (ArgumentException or LogSpaceException))
             {

@@ -14,6 +14,8 @@ internal sealed class LogIndex(long cacheBytesMax)
 
     public IEnumerable<LogStream> Streams => _streams.Values;
 
+    public long SlotBytes => _slots.TakenBytes;
+
     public LogStream? Find(ulong stream) => _streams.GetValueOrDefault(stream);
 
     public ulong[] SortedIds()

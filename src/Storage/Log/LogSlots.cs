@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 
 namespace ShardStore.Storage.Log;
 
@@ -93,13 +94,21 @@ internal sealed class LogSlotPool
     private const int KeptMax = 4096;
 
     private readonly Stack<LogSlot[]> _free = new();
+    private long _takenCount;
 
-    public LogSlot[] Take() => _free.TryPop(out var block) ? block : new LogSlot[BlockSlots];
+    public long TakenBytes => _takenCount * BlockSlots * Unsafe.SizeOf<LogSlot>();
+
+    public LogSlot[] Take()
+    {
+        _takenCount++;
+        return _free.TryPop(out var block) ? block : new LogSlot[BlockSlots];
+    }
 
     public void Clear() => _free.Clear();
 
     public void Return(LogSlot[] block)
     {
+        _takenCount--;
         if (_free.Count < KeptMax)
             _free.Push(block);
     }

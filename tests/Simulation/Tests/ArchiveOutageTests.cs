@@ -49,5 +49,32 @@ public sealed class ArchiveOutageTests
         }
     }
 
+    [Fact]
+    public void The_move_of_an_only_replica_waits_until_its_log_is_archived()
+    {
+        var shape = ClusterShape.Draw(_world.Random) with { Nodes = 4, Shards = 2, Replicas = 1 };
+        var cluster = new SimulatedCluster(_world, shape);
+        var archive = new ArchivePlan(cluster);
+        foreach (var node in cluster.Nodes)
+            node.Start();
+        archive.Start(withFaults: false);
+        Run(2_000_000);
+        var outageMs = SimulatedClock.TrueMs(_world);
+        archive.Check(outageMs);
+
+        archive.Bucket.FailureShare = 1;
+        archive.Client.Start(pauseMicrosMax: 40_000);
+        Run(1_000_000);
+        var move = new StartMigration(MoveKind.ReplicaMove, 1, 1, 4, "test", 50);
+        cluster.Node(1).OnLoop(core => core.Meta.Propose(move, result => Assert.True(result.Ok, result.Error)));
+        Run(2_000_000);
+        archive.Heal();
+        Run(4_000_000);
+        archive.Check(SimulatedClock.TrueMs(_world));
+
+        Assert.True(Assert.Single(cluster.Node(1).Core!.Backup.Progress!.Windows).FromUnixMs < outageMs);
+        Assert.Null(cluster.Node(1).Group(1));
+    }
+
     private void Run(long micros) => _world.Events.RunUntil(_world.NowMicros + micros);
 }

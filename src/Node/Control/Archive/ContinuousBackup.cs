@@ -118,6 +118,8 @@ public sealed partial class ContinuousBackup
         var (catalog, hasDiverged, timeline) = (_coordinator!.Catalog, _coordinator.HasDiverged, _coordinator.Timeline);
         if (problem is not null && (known.Problem is null || hasDiverged != known.HasDiverged))
             LogProblem(_seams.Logger, problem);
+        _access.Host.Archive.SetUploaded(
+            catalog?.ShardsOf(timeline).ToDictionary(each => each.Key, each => each.Value.Index));
         _access.Host.Background.Compute(
             () => known with
             {
@@ -136,18 +138,16 @@ public sealed partial class ContinuousBackup
         if (_access.Meta.State.Cluster?.Backup is var settings && settings == _progress?.Settings)
             return;
         _progress = settings is null ? null : new ArchiveProgress(settings, [], new Dictionary<int, ulong>());
-        _access.Host.Archive.Update(_progress?.Indexes, isCurrent: true);
+        _access.Host.Archive.Update(_progress?.Indexes);
+        _access.Host.Archive.SetUploaded(null);
     }
 
     private bool TryAdopt(ArchiveProgress progress)
     {
         if (progress.Settings != _progress?.Settings)
             return false;
-        var hasAdvanced = progress.Windows is [.., var newest] && _progress.Windows is [.., var before]
-            && newest.ToUnixMs > before.ToUnixMs;
         _progress = progress;
-        _access.Host.Archive.Update(
-            progress.Indexes, isCurrent: hasAdvanced && progress.AgeMs(_access.Host.Clock.WallMs) < AgeMsMax);
+        _access.Host.Archive.Update(progress.Indexes);
         return true;
     }
 }

@@ -28,6 +28,7 @@ public sealed class MigrationDriver(
     private bool _hashesMatch;
     private ulong? _confirmedTerm;
     private bool _areOthersIntact;
+    private bool _awaitsBackup;
     private readonly ReadShift _reads = new(pace);
     private int _quickLooks = pace.QuickLooks;
     private long _bytes;
@@ -154,6 +155,8 @@ public sealed class MigrationDriver(
         _areOthersIntact = false;
         if (MigrationRules.CreatesReplica(Migration.Kind) && !_hashesMatch && !_hasNewVoters && status.Outgoing.IsEmpty)
             CompareHashes();
+        else if (_awaitsBackup = WouldLeaveGap(status))
+            _quickLooks = 0;
         else if (Migration.Kind == MoveKind.RemoveReplica && step.IsRequest && !areOthersIntact)
             CheckOthers(status);
         else if (step.Successor is not null && meta.State.Level >= CommandLevel.Release12)
@@ -161,6 +164,13 @@ public sealed class MigrationDriver(
         else
             Take(step, status);
     }
+
+    /// <summary>The destination's log begins at its checkpoint, so only the source has the entries before that. A
+    /// source whose disk is nearly full has given them up already.</summary>
+    private bool WouldLeaveGap(ShardStatus status) =>
+        Migration.Kind == MoveKind.ReplicaMove && status is { Voters.Length: 1, Outgoing.IsEmpty: true }
+        && !_hasNewVoters && !host.Admission.LowNodes.Contains(Migration.From)
+        && host.Archive.Awaits(Migration.Shard, _marker!.Index);
 
     /// <summary>A replica whose store awaits repair still acknowledges entries, so the leader reports it as up to date.
     /// Without this check, the replica that is removed could be the last one that has the data.</summary>
@@ -337,9 +347,11 @@ public sealed class MigrationDriver(
             _targetSeenMicros = nowMicros;
         else if (nowMicros - _targetSeenMicros > patienceSeconds * 1_000_000)
             return $"{NameOf(Migration.To)} has been unreachable for {patienceSeconds} s";
-        return nowMicros - _progressMicros > pace.StageSecondsMax * 1_000_000L
-            ? $"no progress in {Migration.Stage} for {pace.StageSecondsMax} s"
-            : null;
+        if (nowMicros - _progressMicros <= pace.StageSecondsMax * 1_000_000L)
+            return null;
+        return _awaitsBackup
+            ? "the continuous backup has not archived the log of the only replica; check `ctl backup status`"
+            : $"no progress in {Migration.Stage} for {pace.StageSecondsMax} s";
     }
 
     private void GiveUp(string error)

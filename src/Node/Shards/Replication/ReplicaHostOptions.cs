@@ -59,9 +59,6 @@ public sealed record ReplicaHostOptions
     /// <summary>A follower that lacks more of the log has not caught up.</summary>
     internal long LagBytesMax => LogHeldBytes / 64;
 
-    /// <summary>How much the node's log may grow while a continuous backup is behind. Default 2 GiB.</summary>
-    public long ArchiveBacklogBytes { get; init; } = 2L << 30;
-
     /// <summary>The free disk space below which writes are rejected.</summary>
     public long DiskReserveBytes { get; init; }
 
