@@ -10,8 +10,6 @@ namespace ShardStore.Extensions.Locking;
 /// </summary>
 internal sealed class LockRecord(ShardStoreClient client, string name, TimeSpan expiry)
 {
-    // The server deletes a key whatever its version. One that lives for a millisecond more comes closest to "delete it
-    // if it is still mine".
     private static readonly ExpiringValue s_released = new("released", TimeSpan.FromMilliseconds(1));
     private static readonly TimeSpan s_releaseMax = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_throttledPause = TimeSpan.FromMilliseconds(50);
@@ -72,11 +70,7 @@ internal sealed class LockRecord(ShardStoreClient client, string name, TimeSpan 
         {
             try
             {
-                var written = await client.CompareAndSetAsync(name, Version, s_released, s_releaseMax)
-                    .ConfigureAwait(false);
-                if (written.Error is { } error)
-                    throw error;
-                if (written.IsDone || !await IsOursAsync(s_releaseMax, CancellationToken.None).ConfigureAwait(false))
+                if (await TryDeleteAsync().ConfigureAwait(false) || await TryExpireAsync().ConfigureAwait(false))
                     Version = 0;
             }
             catch (ClientException error) when (IsThrottled(error) && Left > TimeSpan.Zero)
@@ -88,6 +82,31 @@ internal sealed class LockRecord(ShardStoreClient client, string name, TimeSpan 
                 Version = 0;
             }
         }
+    }
+
+    /// <summary>Unlike a write, a deletion is accepted at a storage quota, above maxmemory and on a full disk. Returns
+    /// false if the user may not call the command, or the cluster does not have it yet.</summary>
+    private async Task<bool> TryDeleteAsync()
+    {
+        var delete = new RawCommand { Name = "DELIFEQ", Arguments = [name, _owner], Kind = RawCommandKind.Write };
+        try
+        {
+            await client.ExecuteAsync(delete, s_releaseMax).ConfigureAwait(false);
+            return true;
+        }
+        catch (ClientException error) when (error.ErrorCode is "NOPERM" or "ERR")
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Lets the key live for one more millisecond. Returns false if that must be repeated.</summary>
+    private async Task<bool> TryExpireAsync()
+    {
+        var written = await client.CompareAndSetAsync(name, Version, s_released, s_releaseMax).ConfigureAwait(false);
+        if (written.Error is { } error)
+            throw error;
+        return written.IsDone || !await IsOursAsync(s_releaseMax, CancellationToken.None).ConfigureAwait(false);
     }
 
     /// <summary>True when a change whose answer was lost had been made; then its version is known again.</summary>

@@ -49,4 +49,35 @@ public sealed class ThrottledLockTests
                 is { Outcome: KvOutcome.NotDone, Error.ErrorCode: "SHARDSTORE.THROTTLED" },
             LiveCluster.ReadyTimeout, () => "the tenant was not throttled");
     }
+
+    [Fact]
+    public async Task A_lock_is_released_although_writes_are_rejected_or_its_user_may_not_delete()
+    {
+        await using var cluster = await LiveCluster.StartAsync(new() { Nodes = 1, Shards = 1 });
+        using var admin = await cluster.ConnectAsync();
+        var options = new ClientOptions { Endpoints = cluster.Endpoints, Deadline = LiveCluster.ReadyTimeout };
+        var hour = new LockOptions { Expiry = TimeSpan.FromHours(1) };
+        await using var client = await ShardStoreClient.ConnectAsync(options);
+
+        await using (await client.LockAsync("lock", hour))
+        {
+            admin.Pipeline($"set large {s_large[..10_000]}", "config set maxmemory 1");
+            await Waiting.UntilAsync(
+                async () => !(await client.SetAsync("small", "v")).IsDone, LiveCluster.ReadyTimeout,
+                () => "writes are still accepted");
+        }
+        await UntilFreeAsync();
+
+        admin.Pipeline("config set maxmemory 0", "acl setuser app on >secret ~* +@all -delifeq");
+        await using var limited =
+            await ShardStoreClient.ConnectAsync(options with { User = "app", Password = "secret" });
+        await Waiting.UntilAsync(
+            async () => (await limited.SetAsync("small", "v")).IsDone, LiveCluster.ReadyTimeout,
+            () => "writes are still rejected");
+        await (await limited.LockAsync("lock", hour)).DisposeAsync();
+        await UntilFreeAsync();
+
+        Task UntilFreeAsync() => Waiting.UntilAsync(
+            async () => !await client.ExistsAsync("lock"), LiveCluster.ReadyTimeout, () => "the lock stays taken");
+    }
 }
