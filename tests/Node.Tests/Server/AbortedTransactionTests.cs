@@ -23,17 +23,23 @@ public sealed class AbortedTransactionTests
         Assert.NotEqual(before, replies[^1]);
     }
 
-    [Fact]
-    public async Task A_transaction_that_its_shard_refuses_changes_nothing_on_the_connection()
+    [Theory]
+    [InlineData("client setname owner", "client getname")]
+    [InlineData("config set maxmemory-policy allkeys-lru", "config get maxmemory-policy")]
+    [InlineData("config set maxmemory-policy allkeys-lru;client no-touch on", "config get maxmemory-policy")]
+    [InlineData("client tracking on", "client getredir")]
+    [InlineData("client setname owner;hello 3", "client getname")]
+    [InlineData("hello 3", "config get maxmemory")]
+    public async Task A_transaction_that_its_shard_refuses_changes_nothing(string commands, string probe)
     {
         var router = new HoldingRouter();
         await using var cluster = LocalCluster.Start(router: router);
         using var client = await cluster.ConnectAsync();
-        client.Pipeline("multi", "client setname owner", "set k 1");
-        client.SendRaw("exec\r\nclient getname\r\n");
+        var before = client.Pipeline([probe, "multi", .. commands.Split(';'), "set k 1"])[0];
+        client.SendRaw($"exec\r\n{probe}\r\n");
         router.Take().Fail("OOM the shard is full");
         Assert.StartsWith("-EXECABORT", client.Read(), StringComparison.Ordinal);
-        Assert.Equal("nil", client.Read());
+        Assert.Equal(before, client.Read());
     }
 
     [Theory]

@@ -35,6 +35,9 @@ internal struct ConnectionState
     /// <summary>What the connection does once the transaction has been executed.</summary>
     public List<Action>? Afterwards;
 
+    /// <summary>What it does instead if the transaction was aborted.</summary>
+    public Action? Undo;
+
     /// <summary>Sees the final result on the thread that completes the request, even if the client has left.</summary>
     public Action<ClientRequest>? OnCompleting;
 

@@ -12,19 +12,35 @@ internal sealed class DeferredCommands(ConnectionSession session, ClientRequest 
     private readonly List<(int Position, QueuedCommand Command)> _commands = [];
 
     /// <summary>Returns the position from which the local commands of a transaction are deferred. Without watches, a
-    /// setting takes effect before the commands on data that follow it, because they may depend on it.</summary>
-    public static int FirstPosition(List<QueuedCommand> queue, bool hasWatches)
+    /// setting of the connection takes effect before the commands on data that follow it, because they may depend on
+    /// it. That ends at the first command that <see cref="UndoFor"/> could not undo.</summary>
+    public static int FirstPosition(ConnectionSession session, List<QueuedCommand> queue, bool hasWatches)
     {
-        var precedesData = false;
-        for (var i = queue.Count - 1; i >= 0 && !hasWatches; i--)
+        var (position, settingsEnd) = (0, 0);
+        for (var i = 0; i < queue.Count && !hasWatches; i++)
         {
             if (!queue[i].IsLocal)
-                precedesData = true;
-            else if (precedesData && (IsAboutTracking(queue[i])
-                || queue[i].Spec.Name is "config|set" or "client|no-touch" or "auth" or "hello"))
-                return i + 1;
+                position = settingsEnd;
+            else if (queue[i].Spec.Name is "client|caching" or "client|no-touch" or "auth" or "hello"
+                || (queue[i].Spec.Name == "client|tracking" && session.Tracking is null))
+                settingsEnd = i + 1;
+            else if (!HasNoEffect(queue[i]) && queue[i].Spec.Name is not ("select" or "client|setname"))
+                break;
         }
-        return 0;
+        return position;
+    }
+
+    /// <summary>Returns an action that restores the connection's present settings.</summary>
+    public static Action UndoFor(ConnectionSession session)
+    {
+        var before = (session.Account, session.Protocol, session.Name, session.IsNoTouch);
+        var wasTracking = session.Tracking is not null;
+        return () =>
+        {
+            (session.Account, session.Protocol, session.Name, session.IsNoTouch) = before;
+            if (!wasTracking)
+                session.StopTracking();
+        };
     }
 
     /// <summary>These need not wait, and libraries put them into many transactions.</summary>

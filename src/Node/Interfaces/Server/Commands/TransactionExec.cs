@@ -86,13 +86,16 @@ internal static class TransactionExec
         request.Reply.WriteError(RespErrorText.ExecAbortedBy(refusal));
     }
 
-    /// <summary>On the connection, before it sends the reply of EXEC: does what had to wait for the shard, unless the
-    /// transaction was aborted.</summary>
+    /// <summary>On the connection, before it sends the reply of EXEC: does what had to wait for the shard, or undoes
+    /// what could not wait if the transaction was aborted.</summary>
     public static void Finish(ClientRequest request)
     {
         var reply = request.Reply.Written;
         if (reply is not [(byte)'*', not (byte)'-', ..] && !reply.StartsWith("-SHARDSTORE.APPLIED"u8))
+        {
+            request.Connection.Undo?.Invoke();
             return;
+        }
         foreach (var after in request.Connection.Afterwards!)
             after();
     }
@@ -101,7 +104,12 @@ internal static class TransactionExec
         ConnectionSession session, ClientRequest request, List<QueuedCommand> queue, bool hasWatches)
     {
         DeferredCommands? deferred = null;
-        var firstDeferred = DeferredCommands.FirstPosition(queue, hasWatches);
+        var firstDeferred = DeferredCommands.FirstPosition(session, queue, hasWatches);
+        if (firstDeferred > 0)
+        {
+            (request.Connection.Undo, request.Connection.Afterwards) = (DeferredCommands.UndoFor(session), []);
+            session.Hold();
+        }
         var lastScript = queue.FindLastIndex(static command => command.Spec.IsScript || command.Spec.InnerAt > 0);
         var database = request.Database;
         request.Arguments.Add(queue.Count);
