@@ -87,6 +87,10 @@ public abstract class ScriptCall
     {
     }
 
+    /// <summary>Hears of each key before a command reads it. With <paramref name="mayPromote"/>, it may return false to
+    /// have the request repeated as a transaction on the client's node.</summary>
+    protected internal virtual bool TryTrack(ReadOnlySpan<byte> key, bool mayPromote) => true;
+
     /// <summary>Receives the reply of each command that changes whole databases.</summary>
     protected internal virtual void OnDatabaseWrite(
         int database, CommandSpec spec, ArgumentList arguments, ReadOnlySpan<byte> reply)

@@ -171,6 +171,8 @@ internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
         }
         foreach (var (index, _) in spec.KeysOf(arguments))
         {
+            if (!spec.IsWrite && !run.Call.TryTrack(arguments[index], run.MayPromote))
+                run.PromoteOrReject(run.Call.OtherShardError);
             var slot = HashSlot.Of(arguments[index]);
             if (!run.Call.Range.Holds(slot))
                 run.PromoteOrReject(run.Call.OtherShardError);

@@ -13,6 +13,33 @@ public sealed class ClientCacheTests(StandaloneNodes nodes)
     private const string RedirectedFlush = """["message", "__redis__:invalidate", nil]""";
 
     [Theory]
+    [InlineData("leader", "1 {s}name")]
+    [InlineData("cluster port", "1 {s}name")]
+    [InlineData("away", "1 {s}name")]
+    [InlineData("away", "0")]
+    public async Task A_key_that_a_script_reads_without_declaring_it_is_tracked(string place, string keys)
+    {
+        var leader = await nodes.LeaderOfAsync("s");
+        using var writer = await nodes.Cluster.ConnectStandaloneAsync(leader);
+        await UntilNotFlushedAsync(async () =>
+        {
+            writer.Call("mset {s}name {s}price {s}price 10");
+            using var client = await (place == "away" ? nodes.ConnectAwayFromAsync("s")
+                : place == "leader" ? nodes.Cluster.ConnectStandaloneAsync(leader)
+                : nodes.Cluster.ConnectAsync(leader));
+            var script = $"return redis.call('get', redis.call('get', '{{s}}name')) -- {place} {keys}";
+            var replies = client.Pipeline("hello 3", "client tracking on", $"eval_ro \"{script}\" {keys}");
+            if (replies.Contains(Flush))
+                return false;
+            Assert.Equal("\"10\"", replies[^1]);
+            writer.Call("set {s}price 20");
+            var message = client.Read();
+            Assert.Contains(message, (string[])[Flush, """>["invalidate", ["{s}price"]]"""]);
+            return message != Flush;
+        });
+    }
+
+    [Theory]
     [InlineData(true, "", "{t}read")]
     [InlineData(false, "", "{t}read")]
     [InlineData(true, "optin", "{t}chosen")]

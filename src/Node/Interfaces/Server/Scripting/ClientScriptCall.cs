@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using ShardStore.Engine;
 using ShardStore.Node.Coordination.Forwarding;
 using ShardStore.Node.Interfaces.Server.Commands;
+using ShardStore.Node.Interfaces.Server.Tracking;
 using ShardStore.Node.Interfaces.Users;
 using ShardStore.Node.Shards.Requests;
 using ShardStore.Resp;
@@ -47,6 +48,9 @@ internal sealed partial class ClientScriptCall(ConnectionSession session, Client
     public List<ulong>? KeyHashes { get; private set; } = [];
 
     public bool HasPublished { get; private set; }
+
+    /// <summary>Null unless the client caches what the scripts read.</summary>
+    public ScriptReads? Reads { get; set; }
 
     protected override CommandTable Commands => AllCommands.Table;
 
@@ -135,6 +139,9 @@ internal sealed partial class ClientScriptCall(ConnectionSession session, Client
         if ((_monitoredBytes += line.Length) >= MonitoredBytesMax)
             _monitored.Add(monitors.LineOf(database, "lua", spec, new ArgumentList("(truncated)"u8, [11]))!);
     }
+
+    protected override bool TryTrack(ReadOnlySpan<byte> key, bool mayPromote) =>
+        Reads?.TryTrack(key, mayPromote) != false;
 
     protected override void OnDatabaseWrite(
         int database, CommandSpec spec, ArgumentList arguments, ReadOnlySpan<byte> reply)

@@ -4,6 +4,7 @@ using ShardStore.Engine;
 using ShardStore.Node.Coordination.Forwarding;
 using ShardStore.Node.Interfaces.Server.Commands;
 using ShardStore.Node.Interfaces.Server.Scripting;
+using ShardStore.Node.Interfaces.Server.Tracking;
 using ShardStore.Node.Interfaces.Users;
 using ShardStore.Node.Shards.Requests;
 using ShardStore.Resp;
@@ -43,16 +44,20 @@ internal sealed class ForwardingHooks(ServerState server) : IForwardingHooks
         }
         if (!request.IsWrite && server.Live.Events.Wants(KeyEventKinds.Missed))
             request.MissedKeys = [];
-        return scripts.Count == 0 || TryAttachScripts(request, scripts);
+        return scripts.Count == 0 || TryAttachScripts(fromNode, request, scripts);
     }
 
     public void OnServed(ClientRequest request, long nowMicros) => AnswerCounts.AddServed(server, request, nowMicros);
 
-    private bool TryAttachScripts(ClientRequest request, ArgumentList scripts)
+    private bool TryAttachScripts(int fromNode, ClientRequest request, ArgumentList scripts)
     {
         if (!server.Users.IsCurrent || server.Users.Accounts.Find(Encoding.UTF8.GetString(scripts[0])) is not { } user)
             return false;
-        request.Script = new ClientScriptCall(_sessions.GetOrAdd(user, ConnectionSession.OnBehalfOf, server), request);
+        request.Script = new ClientScriptCall(_sessions.GetOrAdd(user, ConnectionSession.OnBehalfOf, server), request)
+        {
+            Reads = request.Options.WatchesKeys
+                ? new ScriptReads(server.KeyChanges.Tracking, server.Interests!.ListenerFor(fromNode), request) : null,
+        };
         for (var i = 1; i + 1 < scripts.Count; i += 2)
         {
             var command = AllCommands.Table.Find(scripts[i]);

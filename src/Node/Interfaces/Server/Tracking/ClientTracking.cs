@@ -1,4 +1,5 @@
 using ShardStore.Engine;
+using ShardStore.Node.Interfaces.Server.Scripting;
 using ShardStore.Node.Interfaces.Users;
 using ShardStore.Node.Shards.Requests;
 using ShardStore.Resp;
@@ -84,6 +85,8 @@ internal sealed class ClientTracking(RespConnection connection, TrackingMode mod
         request.Writer = Writer;
         if (mode is TrackingMode.OptIn or TrackingMode.OptOut && IsOpted != (mode == TrackingMode.OptIn))
             return;
+        if (request.Script is ClientScriptCall call && BeginRead(request))
+            call.Reads = new ScriptReads(_connection!.Session.Server.KeyChanges.Tracking, this, request);
         ShardCommands.VisitKeys(request.Spec, request.Arguments.List, (Client: this, Request: request),
             static (state, spec, key) =>
             {
@@ -159,9 +162,15 @@ internal sealed class ClientTracking(RespConnection connection, TrackingMode mod
 
     private void Track(ClientRequest request, ReadOnlySpan<byte> key)
     {
+        if (BeginRead(request))
+            _connection!.Session.Server.KeyChanges.Tracking.Track(key, this);
+    }
+
+    /// <summary>Returns whether the request's keys must be tracked one by one.</summary>
+    private bool BeginRead(ClientRequest request)
+    {
         Interlocked.Exchange(ref _lastRead, _connection!.RequestCount);
-        if (request.Options.WatchesKeys = mode != TrackingMode.Broadcast)
-            _connection.Session.Server.KeyChanges.Tracking.Track(key, this);
+        return request.Options.WatchesKeys = mode != TrackingMode.Broadcast;
     }
 
     private void Enqueue(byte[]? key, bool isRepetition = false)
