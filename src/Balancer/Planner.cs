@@ -53,6 +53,11 @@ public static class Planner
     public static IEnumerable<Recommendation> Continue(ClusterSnapshot snapshot, long nowMs, ulong seed) =>
         Due(snapshot, nowMs, seed, PredictiveParts.All).Where(row => !row.Cause.IsForLoad());
 
+    /// <summary>The leader transfers that relieve saturated nodes, for the time between two decisions.</summary>
+    /// <inheritdoc cref="SurpriseRelief.Find"/>
+    public static IEnumerable<Recommendation> Relieve(ClusterSnapshot second, long nowMs, ulong seed) =>
+        SurpriseRelief.Find(second, nowMs, seed);
+
     /// <summary>The rows of <see cref="Decide"/> that start now, without all that only people read: in a simulation
     /// that would take most of the time.</summary>
     internal static IEnumerable<Recommendation> Due(

@@ -61,7 +61,8 @@ public sealed class NodeOptionsTests : IDisposable
     }
 
     [Theory]
-    [InlineData(32, 64, 1, 3)]
+    [InlineData(32, 24, 1, 6)]
+    [InlineData(32, 64, 1, 12)]
     [InlineData(1536, 384, 24, 72)]
     [InlineData(65_536, 64, 64, 15)]
     [InlineData(65_536, 16_384, 64, 192)]

@@ -114,6 +114,17 @@ public sealed record NodeLoad
     /// samples. Empty where the node has just joined.</summary>
     public ImmutableArray<double> RecentCpu { get; init; } = [];
 
+    /// <summary>The requests that pile up on it, as a share of those that it serves. It is 0 unless the node is
+    /// saturated. See <see cref="UnservedDemand"/>.</summary>
+    public double UnservedShare { get; init; }
+
+    /// <summary>Its mean CPU fraction over the last half minute, or since its last move. Null if that is too short.
+    /// </summary>
+    public double? UsualCpu { get; init; }
+
+    /// <summary>By how much its present CPU fraction is above the usual one, which may be chance.</summary>
+    internal double CpuSurge => UnservedShare > 0 ? 0 : Utilization.Cpu - UsualCpu ?? 0;
+
     /// <summary>Whether its CPU shows what its requests cost.</summary>
     internal bool IsSteady => State != NodeState.Down && !IsStarting;
 

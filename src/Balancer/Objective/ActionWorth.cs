@@ -35,9 +35,6 @@ internal sealed class ActionWorth
     /// <summary>A copy that is left for later is given so many times its time: others may be before it then.</summary>
     private const double LaterFactor = 2;
 
-    /// <summary>What sending and receiving take: a quarter of a core at 100 MB/s. Unit: CPU seconds a byte.</summary>
-    private const double CpuSecondsPerByte = 2.5e-9;
-
     /// <summary>Share by which the price of a shard's ops may be too low.</summary>
     private const double PriceDoubt = 0.1;
 
@@ -143,11 +140,12 @@ internal sealed class ActionWorth
             return action;
         if (hasTarget)
         {
-            var cores = CpuSecondsPerByte * cost.WireBytes / Math.Max(cost.Seconds, _round.Snapshot.DecisionSeconds);
-            harm.AddGains(NodeChange.None(action.Away.From), _sending, cores);
-            harm.AddGains(NodeChange.None(action.Away.To), _sending, cores);
+            var cores = SpareCpu.MoveCpuSecondsPerByte * cost.WireBytes
+                / Math.Max(cost.Seconds, _round.Snapshot.DecisionSeconds);
+            harm.AddGains(NodeChange.None(TransferCosts.Sender(state, action.Slower)), _sending, cores);
+            harm.AddGains(NodeChange.None(action.Slower.To), _sending, cores);
         }
-        return BestWithCopies(action, action.Away.From, starts, rent + RentOf(action.Slower, cost), cost.Seconds);
+        return BestWithCopies(action, action.Away.From, starts, rent + CopyRentOf(action.Slower), cost.Seconds);
     }
 
     /// <summary>The first of several moves, with their common worth and the best start. Each copy is followed by the
@@ -167,7 +165,7 @@ internal sealed class ActionWorth
             if (move.Kind == MoveKind.LeaderTransfer)
                 continue;
             var cost = TransferCosts.Of(_round, move);
-            (rent, seconds) = (rent + RentOf(move, cost), seconds + cost.Seconds + _round.Snapshot.DecisionSeconds);
+            (rent, seconds) = (rent + CopyRentOf(move), seconds + cost.Seconds + _round.Snapshot.DecisionSeconds);
         }
         return seconds == 0
             ? Best(first, (0, int.MaxValue), rent, seconds)
@@ -185,9 +183,13 @@ internal sealed class ActionWorth
         return Best(action, starts, rent, seconds);
     }
 
-    private double RentOf(MoveCandidate copy, TransferCost cost) =>
-        _effort * _round.Policy.Tuning.CopyPrice * (PointsOfCopy(cost.WireBytes) + ChargesOf(copy))
-        / (PaybackSeconds + (PerCopySecond * cost.Seconds));
+    /// <summary>A large copy has longer to pay back. One that is slow for lack of CPU does not.</summary>
+    private double CopyRentOf(MoveCandidate copy)
+    {
+        var cost = TransferCosts.OnIdleNodes(_round, copy);
+        return _effort * _round.Policy.Tuning.CopyPrice * (PointsOfCopy(cost.WireBytes) + ChargesOf(copy))
+            / (PaybackSeconds + (PerCopySecond * cost.Seconds));
+    }
 
     private double ChargesOf(MoveCandidate move) => DistanceHarm.PointsPerMoney * TransferCosts.PriceOf(_round, move);
 

@@ -15,7 +15,7 @@ internal sealed record ReliefChain(int Node, MoveCandidate[] Moves, int Start, O
         int[] nodes = [.. changes.Select(change => change.Node).Distinct()];
         var before = Array.ConvertAll(nodes, each => round.Harm.Of(each).ToArray());
         var bounds = state.Resources.SelectMany(curves => nodes.Select(each => (Curves: curves, Node: each,
-            Peak: Math.Max(curves.Limit, Math.Max(curves.Peak(node), curves.Peak(each)))))).ToList();
+            Peak: Math.Max(curves.Peak(each), VisibleGain.TargetMax(state, curves, node, each))))).ToList();
 
         Apply(round, changes, nodes);
         var gains = new double[state.Grid.Times.Count];

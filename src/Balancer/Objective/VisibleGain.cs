@@ -1,7 +1,8 @@
 namespace ShardStore.Balancer;
 
 /// <summary>Whether an action for load does enough to be seen. Near the threshold the expected harm is so steep that
-/// the smallest shard seems to pay for its transfer, although the change is far below what loads are known to.
+/// the smallest shard seems to pay for its transfer, although the change is far below what loads are known to. An
+/// action that takes its target over the limit must also gain more than the errors of the estimates.
 /// </summary>
 internal static class VisibleGain
 {
@@ -13,6 +14,9 @@ internal static class VisibleGain
     /// </summary>
     private const double ExplainedMin = 0.5;
     private const double SmallReliefMin = 0.0025;
+
+    /// <summary>The CPU that is attributed to a shard bounds its cost, however little the cost model knows.</summary>
+    private const double CostErrorMax = 0.3;
 
     public static bool IsShownBy(Round round, PlannedAction action)
     {
@@ -27,14 +31,45 @@ internal static class VisibleGain
             for (var span = 1; span < harm.Length; span++)
             {
                 var relief = curves.Median(source, span) - left[span].Median;
+                var filled = right[span].Median + LullOf(state, curves, target);
                 // A target that stays below its limit has lost nothing that anyone would notice.
-                if (right[span].Median > curves.Limit)
-                    relief = Math.Min(relief, curves.Median(source, span) - right[span].Median);
+                if (filled > curves.Limit)
+                {
+                    var doubt = DoubtOf(state, curves, source, target) + (CostError(round, curves, action) * relief);
+                    relief = Math.Min(relief, curves.Median(source, span) - filled - doubt);
+                }
                 if (harm[span] > round.Worth.TransferRent && relief > Least(state, curves, action, span))
                     return true;
             }
         }
         return false;
+    }
+
+    /// <summary>The highest load to which a chain that relieves the source may raise another node.</summary>
+    public static double TargetMax(PlanState state, ResourceCurves curves, int source, int target) =>
+        Math.Max(curves.Limit, curves.Peak(source) - DoubtOf(state, curves, source, target))
+        - LullOf(state, curves, target);
+
+    /// <summary>The part of a node's present load that may pass by itself.</summary>
+    public static double SurgeOf(PlanState state, ResourceCurves curves, int node) =>
+        curves == state.Cpu ? Math.Max(0, state.Nodes[node].CpuSurge) : 0;
+
+    /// <summary>The load that may return to a node by itself.</summary>
+    private static double LullOf(PlanState state, ResourceCurves curves, int node) =>
+        curves == state.Cpu ? Math.Max(0, -state.Nodes[node].CpuSurge) : 0;
+
+    /// <summary>By how much the measurements may overstate the difference between two nodes.</summary>
+    private static double DoubtOf(PlanState state, ResourceCurves curves, int source, int target) =>
+        SurgeOf(state, curves, source) + (curves.Noise[source] / curves.Capacity(source))
+        + (curves.Noise[target] / curves.Capacity(target));
+
+    /// <summary>Two standard errors of the cost of the shard that moves, as a share of that cost.</summary>
+    private static double CostError(Round round, ResourceCurves curves, PlannedAction action)
+    {
+        var (costs, demand) = (round.Snapshot.Costs, round.State.Shards[action.Away.Shard].Demand);
+        return curves == round.State.Cpu && costs.Errors is { } errors && costs.LeaderCores(demand) is > 0 and var cores
+            ? Math.Min(CostErrorMax, 2 * errors.LeaderCores(demand) / cores)
+            : 0;
     }
 
     /// <summary>Stored bytes are known exactly, so any that are freed count.</summary>
@@ -46,8 +81,15 @@ internal static class VisibleGain
         var load = curves.Median(source, span);
         var unmovable = curves.Background(source) + curves.EntryAmount(source, span);
         var explained = load - (unmovable / curves.Capacity(source));
-        return action.Back is null && explained > ExplainedMin * load
+        var least = action.Back is null && explained > ExplainedMin * load
             ? Math.Min(SmallReliefMin, explained / (2 * state.ShardsOf(source).Length))
             : ReliefMin;
+        if (curves.Noise[source] == 0)
+            return least;
+        // A gain below the noise of the measurements counts only if the node has no larger shards to give.
+        var led = 1;
+        foreach (var shard in state.ShardsOf(source))
+            led += state.Leader(shard) == source ? 1 : 0;
+        return Math.Max(least, Math.Min(curves.Noise[source] / curves.Capacity(source), explained / (2 * led)));
     }
 }

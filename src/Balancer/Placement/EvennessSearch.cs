@@ -98,7 +98,7 @@ internal sealed class EvennessSearch(Round round, AffinitySearch affinity)
     private bool IsHarmless(PlannedAction action) => Allows(
         action.Away,
         round.Worth.WorstLossOf(action) > Evenness.Points ? RejectionReason.TargetWouldBreach
-        : IsBusy(action.Away) ? RejectionReason.BusierThanUsual
+        : IsBusy(action.Away) || LacksCpu(action.Away) ? RejectionReason.BusierThanUsual
         : RejectionReason.None);
 
     /// <summary>With few shards, the node that lacks a leadership may hold no replica of those that the source leads.
@@ -208,6 +208,9 @@ internal sealed class EvennessSearch(Round round, AffinitySearch affinity)
 
     private bool IsBusy(MoveCandidate move) => TransferCosts.Of(round, move) is { Seconds: > LongCopySeconds } cost
         && RowBuilder.ImpactOf(round, move, cost, round.NowMs).RelativeTraffic > BusyFactor;
+
+    private bool LacksCpu(MoveCandidate move) => round.IsShortOfCpu(move.From) || round.IsShortOfCpu(move.To)
+        || round.IsShortOfCpu(TransferCosts.Sender(_state, move));
 
     private double SizeOf(int shard) => _state.Shards[shard].SizeBytes;
 

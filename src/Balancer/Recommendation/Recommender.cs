@@ -73,6 +73,9 @@ internal sealed class Recommender(Round round)
             curves => curves.Peak(node) > curves.Limit);
     }
 
+    public void PlanTransfersFromSaturated() =>
+        Relieve(MoveKind.LeaderTransfer, (0, 0), node => _state.Nodes[node].UnservedShare > 0);
+
     /// <summary>Whether what is said of a node is enough to act on. Where most of its load has no forecast, as with a
     /// reactive balancer, it must be over a limit now, and over that of its CPU in all of the last samples.</summary>
     public bool IsBelieved(int node)
@@ -139,8 +142,8 @@ internal sealed class Recommender(Round round)
                 Begin(chain);
         }
 
-        bool IsOver(int node) => Array.Exists(
-            _state.Resources, curves => (isImmediate ? curves.Median(node, 1) : curves.Peak(node)) > curves.Limit)
+        bool IsOver(int node) => Array.Exists(_state.Resources, curves => curves.Limit
+            < (isImmediate ? curves.Median(node, 1) : curves.Peak(node)) - VisibleGain.SurgeOf(_state, curves, node))
             && IsBelieved(node);
     }
 

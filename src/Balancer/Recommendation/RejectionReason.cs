@@ -35,7 +35,8 @@ public enum RejectionReason : byte
     NotLikelyYet = 39,
     /// <summary>The shard's last move failed a moment ago.</summary>
     RetryingLater = 40,
-    /// <summary>A long copy that only evens out waits until the shard has less traffic.</summary>
+    /// <summary>A move that only evens out waits until its nodes have CPU to spare, and a long copy until the shard
+    /// has less traffic.</summary>
     BusierThanUsual = 41,
 
     // Would not help.

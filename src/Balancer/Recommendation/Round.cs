@@ -80,6 +80,10 @@ internal sealed class Round
     /// <summary>Whether the action was proposed before, and then whether it was approved.</summary>
     public bool IsKept(PlannedAction action, out bool isApproved) => _kept.TryGetValue(action.Key, out isApproved);
 
+    /// <summary>Whether the node is over its CPU limit now. What can wait then does not involve it.</summary>
+    public bool IsShortOfCpu(int node) => State.Nodes[node].UnservedShare > 0
+        || (State.Nodes[node].IsSteady && State.Cpu.Median(node, 0) > State.Cpu.Limit);
+
     public bool IsMoving(int shard) => _moving.Contains(shard);
 
     /// <summary>Whether people want the shard to stay.</summary>

@@ -21,10 +21,15 @@ internal static class TransferCosts
     /// <summary>The share of its rate that a repair must have left after the writes, or else it slows them.</summary>
     private const double RepairGainMin = 0.2;
 
-    public static TransferCost Of(Round round, MoveCandidate move)
+    public static TransferCost Of(Round round, MoveCandidate move) => Of(round, move, waitsForCpu: true);
+
+    /// <summary>The same if both nodes had all the CPU that the copy can use.</summary>
+    public static TransferCost OnIdleNodes(Round round, MoveCandidate move) => Of(round, move, waitsForCpu: false);
+
+    private static TransferCost Of(Round round, MoveCandidate move, bool waitsForCpu)
     {
         var (zones, traits, hasTarget) = (round.State.Zones, round.State.Traits, move.To != PlanState.NoNode);
-        var (from, to) = (SourceZone(round.State, move), hasTarget ? traits.Zone(move.To) : 0);
+        var (from, to) = (traits.Zone(Sender(round.State, move)), hasTarget ? traits.Zone(move.To) : 0);
         var isLinked = hasTarget && zones.IsMeasured(from, to);
         var latencySeconds = isLinked ? zones.RoundTripSeconds(from, to) * RoundTrips : 0;
         var limit = round.Policy.Limits.BytesPerSecondMax;
@@ -40,6 +45,12 @@ internal static class TransferCosts
         var rate = link < limit ? Math.Min(link, reached ?? link) : reached ?? link;
         var writeRate = WriteRate(round.State.Shards[move.Shard]);
         var isRepair = move.Kind == MoveKind.AddReplica || traits.State(move.From) == NodeState.Down;
+        // Without a target, the sender is not known either.
+        if (waitsForCpu && hasTarget && !isRepair)
+        {
+            var cores = Math.Min(SpareCores(round.State, Sender(round.State, move)), SpareCores(round.State, move.To));
+            rate = Math.Min(rate, cores / SpareCpu.MoveCpuSecondsPerByte);
+        }
         // A copy that has yielded to clients speeds up for a busier shard, and a repair slows the writers down.
         var gain = Math.Max(rate, Math.Min(link, 2 * writeRate)) - writeRate;
         gain = isRepair && gain < RepairGainMin * rate ? rate / 2 : gain;
@@ -51,7 +62,29 @@ internal static class TransferCosts
     /// <summary>The traffic charges for the move's copy, in the currency of the policy's prices.</summary>
     public static double PriceOf(Round round, MoveCandidate move) =>
         !move.Kind.CopiesData() || move.To == PlanState.NoNode ? 0 : WireBytes(round, move)
-            * round.State.Zones.PricePerByte(SourceZone(round.State, move), round.State.Traits.Zone(move.To));
+            * round.State.Zones.PricePerByte(
+                round.State.Traits.Zone(Sender(round.State, move)), round.State.Traits.Zone(move.To));
+
+    /// <summary>The leader sends a copy, unless a live voter is in the target's zone or region and it is not.</summary>
+    public static int Sender(PlanState state, MoveCandidate move)
+    {
+        var (zones, traits, sender) = (state.Zones, state.Traits, state.Leader(move.Shard));
+        if (!move.Kind.CopiesData() || move.To == PlanState.NoNode || sender == PlanState.NoNode)
+            return move.From;
+        var target = traits.Zone(move.To);
+        foreach (var (node, isVoter) in state.Replicas(move.Shard))
+        {
+            if (isVoter && traits.State(node) != NodeState.Down
+                && zones.Separation(traits.Zone(node), target) < zones.Separation(traits.Zone(sender), target))
+            {
+                sender = node;
+            }
+        }
+        return sender;
+    }
+
+    private static double SpareCores(PlanState state, int node) =>
+        SpareCpu.Cores(state.Cpu.Capacity(node), state.Cpu.Median(node, 0));
 
     private static double WriteRate(ShardLoad shard) => shard.WrittenBytesPerSecond > 0 ? shard.WrittenBytesPerSecond
         : shard.Demand is { OpsPerSecond: > 0 } demand
@@ -60,22 +93,4 @@ internal static class TransferCosts
 
     private static double WireBytes(Round round, MoveCandidate move) =>
         round.State.Shards[move.Shard].SizeBytes * Math.Clamp(round.Snapshot.WireRatio, 0.01, 2);
-
-    /// <summary>The leader sends a copy, unless a live voter is in the target's zone or region and it is not.</summary>
-    private static int SourceZone(PlanState state, MoveCandidate move)
-    {
-        var (zones, traits, leader) = (state.Zones, state.Traits, state.Leader(move.Shard));
-        if (!move.Kind.CopiesData() || move.To == PlanState.NoNode || leader == PlanState.NoNode)
-            return traits.Zone(move.From);
-        var (source, target) = (traits.Zone(leader), traits.Zone(move.To));
-        foreach (var (node, isVoter) in state.Replicas(move.Shard))
-        {
-            if (isVoter && traits.State(node) != NodeState.Down
-                && zones.Separation(traits.Zone(node), target) < zones.Separation(source, target))
-            {
-                source = traits.Zone(node);
-            }
-        }
-        return source;
-    }
 }

@@ -44,7 +44,7 @@ internal static class ReshardPlan
         var nextDecisionMs = round.NowMs + (long)Math.Ceiling(1000 * round.Snapshot.DecisionSeconds);
         var startsMove = round.Policy.Execution == ExecutionMode.Automatic
             && recommender.Ranked().Any(row => row.ExecuteAtMs <= round.NowMs && proposal.Shards.Contains(row.Shard));
-        if (startsMove || !round.Snapshot.Resharding.IsEmpty)
+        if (startsMove || !round.Snapshot.Resharding.IsEmpty || WaitsForCpu(round, proposal))
             startMs = Math.Max(startMs, nextDecisionMs);
         // One runs at a time, so this one waits for every more urgent one that it would delay.
         foreach (var other in before)
@@ -57,6 +57,11 @@ internal static class ReshardPlan
             startMs += MinuteMs - (startMs % MinuteMs);
         return startMs;
     }
+
+    /// <summary>Splits for growth and merges of cold shards wait while one of their nodes is short of CPU.</summary>
+    private static bool WaitsForCpu(Round round, ReshardProposal proposal) =>
+        proposal.Cause is ReshardCause.Growth or ReshardCause.Cold && proposal.Shards.Any(
+            id => round.State.TryShard(id, out var shard) && Array.Exists(round.Holders(shard), round.IsShortOfCpu));
 
     private static long DurationMs(Round round, ReshardProposal proposal) => (long)(1000 * ReshardCosts.Seconds(
         proposal.Shards.Sum(id => round.State.TryShard(id, out var shard) ? round.State.Shards[shard].SizeBytes : 0)));

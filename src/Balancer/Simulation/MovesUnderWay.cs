@@ -3,17 +3,14 @@ using System.Collections.Immutable;
 namespace ShardStore.Balancer.Simulation;
 
 /// <summary>Moves take time: bytes over a link that all transfers of a node share, what is written meanwhile sent after
-/// them, then the stages of joining and switching over. Sending and receiving cost CPU.</summary>
+/// them, then the stages of joining and switching over. Sending and receiving use the spare CPU of the shard's leader
+/// and of the target.</summary>
 internal sealed class MovesUnderWay(ClusterDesign design, BalancingPolicy policy)
 {
     /// <summary>Joining, shifting reads and switching over, whatever the size. Unit: seconds.</summary>
     private const double ReplicaStagesSeconds = 5;
 
     private const double LeaderTransferSeconds = 0.5;
-
-    /// <summary>Compression, checksums, system calls: a quarter of a core at 100 MB/s. Unit: CPU seconds a byte.
-    /// </summary>
-    private const double CoresPerByte = 2.5e-9;
 
     /// <summary>Where as much is written as the link carries, so much of it still gets ahead.</summary>
     private const double HeadwayMin = 0.05;
@@ -27,6 +24,12 @@ internal sealed class MovesUnderWay(ClusterDesign design, BalancingPolicy policy
 
     /// <summary>Null if all links are alike.</summary>
     public SimulatedNetwork? Network { get; init; }
+
+    /// <summary>The cores that a node can give to its copies.</summary>
+    public Func<int, double> SpareCoresOf { get; init; } = static _ => double.PositiveInfinity;
+
+    /// <summary>The node that leads a shard, or null to let the source send.</summary>
+    public Func<ShardId, int?> LeaderOf { get; init; } = static _ => null;
 
     public double BytesMoved { get; private set; }
 
@@ -138,14 +141,22 @@ internal sealed class MovesUnderWay(ClusterDesign design, BalancingPolicy policy
         {
             var share = design.LinkBytesPerSecond / Math.Max(_transfersOf[from], _transfersOf[to]);
             var rate = Math.Min(policy.Limits.BytesPerSecondMax, Math.Min(share, transfer.LinkRate));
+            var sender = LeaderOf(transfer.Move.Shard) ?? from;
+            if (transfer.Move.Cause != MoveCause.Repair)
+            {
+                var spare = Math.Min(
+                    SpareCoresOf(sender) / Math.Max(1, _transfersOf[sender]), SpareCoresOf(to) / _transfersOf[to]);
+                rate = Math.Min(rate, Math.Max(2 * transfer.WriteRate, spare / SpareCpu.MoveCpuSecondsPerByte));
+            }
+
             var headway = Math.Max(rate - transfer.WriteRate, HeadwayMin * rate);
             sending = Math.Min(seconds, transfer.BytesLeft / headway);
             transfer.BytesLeft = sending < seconds ? 0 : transfer.BytesLeft - (headway * seconds);
             BytesMoved += rate * sending;
-            var cores = rate * CoresPerByte * sending / seconds;
-            Cores[from] += cores;
+            var cores = rate * SpareCpu.MoveCpuSecondsPerByte * sending / seconds;
+            Cores[sender] += cores;
             Cores[to] += cores;
-            CopySeconds[from] += sending;
+            CopySeconds[sender] += sending;
             CopySeconds[to] += sending;
         }
         else if (transfer.Move.Kind == MoveKind.LeaderTransfer)

@@ -11,6 +11,9 @@ internal sealed class NodeLoads(ClusterDesign design)
     /// <summary>Used and wanted together: above capacity the rest has to wait.</summary>
     public double[] Cores { get; } = new double[design.Nodes];
 
+    /// <summary>What copies could use in the last tick.</summary>
+    public double[] SpareCores { get; } = [.. design.CapacityCores.Select(cores => SpareCpu.Cores(cores, 0))];
+
     public double[] Reads { get; } = new double[design.Nodes];
 
     public double[] LeaderWrites { get; } = new double[design.Nodes];
@@ -80,6 +83,8 @@ internal sealed class NodeLoads(ClusterDesign design)
         for (var node = 0; node < Cores.Length; node++)
         {
             Cores[node] = (Cores[node] + (design.Entry?.Costs.EntryCores(Entries[node]) ?? 0)) / design.SpeedOf(node);
+            var used = (Cores[node] - (movingCores[node] / design.SpeedOf(node))) / design.CapacityCores[node];
+            SpareCores[node] = SpareCpu.Cores(design.CapacityCores[node], used) * design.SpeedOf(node);
         }
     }
 

@@ -91,15 +91,20 @@ internal sealed class SimulatedResharding
         _done.BytesCopied += moved + (bytes * replicas.Length);
     }
 
-    /// <summary>Adds the mean cores that the copy takes of each node during a tick.</summary>
-    public void AddCores(double[] cores, long fromMs, double seconds)
+    /// <summary>Adds the mean cores that the copy takes of each node during a tick. It takes longer if one of its nodes
+    /// cannot spare them.</summary>
+    public void AddCores(double[] cores, double[] spareCores, long fromMs, double seconds)
     {
         if (_running is not { } running)
             return;
-        var busyMs = Math.Min(running.CopiedMs, fromMs + (1000 * seconds)) - Math.Max(running.CopyMs, fromMs);
-        var busy = Math.Max(0, busyMs) / (1000 * seconds);
-        foreach (var replica in _placement.Replicas(running.Proposal.Shards[0].Value - 1))
-            cores[replica.Node.Value - 1] += busy * ReshardCosts.BytesPerSecond * ReshardCosts.CpuSecondsPerByte;
+        var replicas = _placement.Replicas(running.Proposal.Shards[0].Value - 1);
+        var wanted = ReshardCosts.BytesPerSecond * ReshardCosts.CpuSecondsPerByte;
+        var speed = Math.Min(1, replicas.Min(replica => spareCores[replica.Node.Value - 1]) / wanted);
+        var startMs = Math.Max(running.CopyMs, fromMs);
+        var busyMs = Math.Max(0, Math.Min((running.CopiedMs - startMs) / speed, fromMs + (1000 * seconds) - startMs));
+        _running = running with { CopiedMs = running.CopiedMs + (busyMs * (1 - speed)) };
+        foreach (var replica in replicas)
+            cores[replica.Node.Value - 1] += busyMs / (1000 * seconds) * speed * wanted;
     }
 
     /// <summary>Replaces the old shards if the split or merge has finished by then. It is abandoned if one of its nodes

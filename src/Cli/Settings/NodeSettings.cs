@@ -70,11 +70,14 @@ public static class NodeSettings
         with
     { DefaultWords = "none", Alias = "enter" });
 
-    // Every Raft group makes writes more expensive, and the balancer splits shards when they are needed.
+    // Every Raft group makes writes more expensive, but a split comes too late for a sudden overload.
     public static readonly Setting<int> Shards = Whole("shards", "shards", 0, (1, NodeOptions.ShardsMax),
         "Initial number of shards. If it is set, shards are split only after approval.")
         with
-    { Default = null, DefaultWords = "one for each event loop of the initial nodes, if memory-mb suffices" };
+    {
+        Default = null,
+        DefaultWords = "one per event loop, and at least 4 per node if there are several, as far as memory-mb suffices",
+    };
 
     // Three survive the loss of one; seven is where every write waits for too many disks.
     public static readonly Setting<int> Replicas = Whole("replicas", "replicas", 3, (1, 7),

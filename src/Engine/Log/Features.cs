@@ -161,6 +161,12 @@ public static class Features
     public static Feature RelayedLinks { get; } = new(
         CommandLevel.Release15, "Two nodes that cannot reach each other communicate through a third one.");
 
+    public static Feature Backlogs { get; } = new(
+        CommandLevel.Release16, "Nodes report the requests that wait, and a saturated node is relieved at once.");
+
+    public static Feature VariedFollowers { get; } = new(
+        CommandLevel.Release16, "In a new cluster, the shards of one leader have different followers.");
+
     public static Feature HealthReports { get; } = new(
         CommandLevel.Release15, "A node whose disk hangs, or that cannot apply the metadata, counts as down.");
 

@@ -8,8 +8,9 @@ namespace ShardStore.Node.Hosting;
 
 /// <summary>Runs the balancer, one round at a time: on the controller it gathers, forecasts, decides and acts, and on
 /// the other voters it forecasts along. Between its regular rounds the controller continues as soon as a move ends or
-/// the members change, because a drain or a repair consists of many moves and the policy allows few at once. The first
-/// loop takes a view and proposes the results, and everything in between runs in the background.</summary>
+/// the members change, because a drain or a repair consists of many moves and the policy allows few at once. A
+/// saturated node is relieved as soon as its sample arrives, even during a round. The first loop takes a view and
+/// proposes the results, and everything in between runs in the background.</summary>
 internal sealed class BalancingLoop(MetadataAccess cluster, ControllerSeams parts)
 {
     private const long TellPauseMs = 3_000;
@@ -31,6 +32,11 @@ internal sealed class BalancingLoop(MetadataAccess cluster, ControllerSeams part
     private long _nextRoundMs;
     private long _nextTellMs;
     private long _rounds;
+    private long _saturatedSamples;
+    private bool _isRelieving;
+
+    /// <summary>The moves that have been proposed so far. A plan that does not know all of them is outdated.</summary>
+    private long _proposedMoves;
 
     public bool IsWorking { get; private set; }
 
@@ -49,11 +55,14 @@ internal sealed class BalancingLoop(MetadataAccess cluster, ControllerSeams part
     public void Tick(long nowMicros)
     {
         var mayPlan = Starting == 0;
+        if (mayPlan && !_isRelieving && _saturatedSamples != parts.Balancer.SaturatedSamples)
+            Relieve();
         if (IsWorking || nowMicros < _restUntilMicros || !(_isSecondDue || (mayPlan && _hasChanged)))
             return;
         var turn = new Turn(cluster.Meta.View(cluster.Routing.Map), _isSecondDue, mayPlan, _hasChanged);
         (IsWorking, _isSecondDue, _hasChanged) = (true, false, _hasChanged && !mayPlan);
-        cluster.Host.Background.Run(() => Work(turn), failure => Finish(turn, failure));
+        var known = _proposedMoves;
+        cluster.Host.Background.Run(() => Work(turn), failure => Finish(turn, known, failure));
     }
 
     /// <summary>Any thread. When it returns, the models are no longer in use.</summary>
@@ -61,6 +70,36 @@ internal sealed class BalancingLoop(MetadataAccess cluster, ControllerSeams part
     {
         lock (_working)
             _isStopped = true;
+    }
+
+    private void Relieve()
+    {
+        _saturatedSamples = parts.Balancer.SaturatedSamples;
+        if (!cluster.Meta.IsLeader)
+            return;
+        _isRelieving = true;
+        var (view, known, due) = (cluster.Meta.View(cluster.Routing.Map), _proposedMoves, new List<MetaCommand>());
+        cluster.Host.Background.Run(
+            () => due.AddRange(parts.Balancer.Relieve(view, parts.Clock.MonotonicMicros / 1000, parts.Clock.WallMs)),
+            failure =>
+            {
+                _isRelieving = false;
+                Propose(due, known);
+                if (failure is not null)
+                    ControllerLog.RoundFailed(parts.Logger, failure);
+            });
+    }
+
+    private void Propose(List<MetaCommand> due, long knownMoves)
+    {
+        if (knownMoves != _proposedMoves)
+            due.RemoveAll(command => command is StartMigration);
+        foreach (var command in due.TakeWhile(_ => cluster.Meta.IsLeader))
+        {
+            Starting += command is StartMigration ? 1 : 0;
+            _proposedMoves += command is StartMigration ? 1 : 0;
+            cluster.Meta.Propose(command, result => OnAnswer(command, result));
+        }
     }
 
     private void Work(Turn turn)
@@ -133,14 +172,10 @@ internal sealed class BalancingLoop(MetadataAccess cluster, ControllerSeams part
         return true;
     }
 
-    private void Finish(Turn turn, Exception? failure)
+    private void Finish(Turn turn, long knownMoves, Exception? failure)
     {
         (IsWorking, _restUntilMicros) = (false, cluster.Host.NowMicros + turn.RestMicros);
-        foreach (var command in turn.Due.TakeWhile(_ => cluster.Meta.IsLeader))
-        {
-            Starting += command is StartMigration ? 1 : 0;
-            cluster.Meta.Propose(command, result => OnAnswer(command, result));
-        }
+        Propose(turn.Due, knownMoves);
         if (failure is not null)
         {
             ControllerLog.RoundFailed(parts.Logger, failure);

@@ -11,9 +11,9 @@ using ShardStore.Storage;
 
 namespace ShardStore.Node.Hosting;
 
-/// <summary>Runs a move, a split and a merge on scratch metadata. JSON and LINQ code over value types cannot be fully
-/// precompiled, so the first real one would otherwise make every node compile hundreds of methods on its event loop,
-/// all at the same moment.</summary>
+/// <summary>Plans a relief, and runs a move, a split and a merge on scratch metadata. JSON and LINQ code over
+/// value types cannot be fully precompiled, so the first real one would otherwise make every node compile hundreds of
+/// methods, all at the same moment and just when it is short of CPU.</summary>
 internal static class CodeWarmUp
 {
     private const int Nodes = 3;
@@ -31,6 +31,7 @@ internal static class CodeWarmUp
     /// <summary>Returns the scratch metadata.</summary>
     public static MetaState Run()
     {
+        PlanRelief();
         var change = Bootstrap();
         Move(change);
         Reshard(change, new StartReshard(ReshardKind.Split, Shards: [1], Cuts: [1000], Reason: ""));
@@ -40,6 +41,31 @@ internal static class CodeWarmUp
         var reply = new ControlReply { Ok = true, Status = status, Copy = new CopyStatus(), Reply = [0] };
         RoundTrip(reply, ControlJson.Default.ControlReply);
         return change.State;
+    }
+
+    private static void PlanRelief()
+    {
+        NodeId[] nodes = [.. Enumerable.Range(1, Nodes).Select(node => new NodeId(node))];
+        var second = new ClusterSnapshot
+        {
+            Nodes = [.. nodes.Select(node => new NodeLoad
+            {
+                Id = node,
+                CapacityCores = 1,
+                Used = new ResourceAmounts(CpuCores: node == nodes[0] ? 1 : 0, 0, 0, 0),
+                Utilization = new ResourceFractions(Cpu: node == nodes[0] ? 1 : 0, 0, 0, 0),
+                UnservedShare = node == nodes[0] ? 0.5 : 0,
+            })],
+            Shards = [.. Enumerable.Range(1, Nodes).Select(shard => new ShardLoad
+            {
+                Id = new ShardId(shard),
+                Replicas = [.. nodes.Select(node => new Balancer.ShardReplica(node, IsVoter: true))],
+                Leader = nodes[0],
+                Demand = new Balancer.ShardDemand(ReadsPerSecond: 10_000, 0, 0),
+                AttributedCpuCores = 0.3,
+            })],
+        };
+        Invariant.Check(Planner.Relieve(second, nowMs: 1, seed: 1).Any(), "a saturated node is relieved");
     }
 
     private static MetaChange Bootstrap()

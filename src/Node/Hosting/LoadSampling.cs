@@ -1,4 +1,5 @@
 using ShardStore.Engine;
+using ShardStore.Node.Interfaces.Server;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Storage;
@@ -13,6 +14,10 @@ internal sealed class LoadSampling(NodeCore core, NodeSampler sampler, ClusterTe
     private readonly DemandDeltas _deltas = new();
     private readonly HashSet<(int Shard, ulong Replica)> _metered = [];
     private readonly TransferShares _shares = new();
+    private readonly UnservedSampler _unserved = new();
+
+    /// <summary>Without it, no request counts as waiting.</summary>
+    public BacklogMeter? Backlog { get; init; }
 
     /// <summary>Also passes the other nodes' latencies to whatever paces the loop's copies.</summary>
     public LoopLook Look(LoopCore loop)
@@ -31,7 +36,10 @@ internal sealed class LoadSampling(NodeCore core, NodeSampler sampler, ClusterTe
             .Select(node => new NodeLatency(node.Utilization.Node, node.Utilization.RequestMicrosP99))];
         snapshots.Observe(latencies);
         snapshots.Share = _shares.Of(loop.Host.Options.Loop);
-        var look = new LoopLook(replicas, snapshots.Sending.Count(), appliedSum);
+        var look = new LoopLook(replicas, snapshots.Sending.Count(), appliedSum)
+        {
+            Backlog = Backlog?.Of(loop.Host.Options.Loop) ?? default,
+        };
         return loop.Host == core.Hosts.First
             ? look with { Role = (core.Meta.IsLeader, core.Meta.State.Level, HealthReport()) } : look;
     }
@@ -45,7 +53,12 @@ internal sealed class LoadSampling(NodeCore core, NodeSampler sampler, ClusterTe
         (feed.Relays, var level, var health) = looks[0].Role;
         var sample = sampler.Sample();
         if (sample is not null)
-            Publish(sample, level, health);
+        {
+            var unserved = _unserved.Sample(
+                looks.Select(loop => loop.Backlog), Backlog?.Totals() ?? default, sample.MonotonicMs);
+            var node = sample.Node with { UnservedShare = Features.Backlogs.IsEnabledAt(level) ? unserved : null };
+            Publish(sample with { Node = node }, level, health);
+        }
         // A round of forecasts takes many seconds on a node that is short of CPU. It runs in the background, because a
         // node that sends no samples counts as down.
         core.Hosts.First.Post(core.Balancing!.NoteSecond);
@@ -93,6 +106,8 @@ internal sealed class LoadSampling(NodeCore core, NodeSampler sampler, ClusterTe
 /// <param name="AppliedSum">The sum of its replicas' applied indexes.</param>
 internal sealed record LoopLook(List<MeteredReplica> Replicas, int Sending, ulong AppliedSum)
 {
+    public ClientBacklog Backlog { get; init; }
+
     /// <summary>Only the first loop knows this.</summary>
     public (bool IsController, int Level, HealthReport? Health) Role { get; init; }
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Server;
 using ShardStore.Node.Network.Sockets;
 using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Storage.Background;
@@ -91,7 +92,10 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
             SetProcessCores = node.Environment.Shared is null ? BackgroundPool.Shared.SetCores : null,
         };
         var parts = new ControllerParts(node.Core, node.Loops, node.Stalls.Watch, quota);
-        var sampling = new LoadSampling(node.Core, sampler, node.Telemetry, node.Feed);
+        var sampling = new LoadSampling(node.Core, sampler, node.Telemetry, node.Feed)
+        {
+            Backlog = new BacklogMeter(node.Resp.State),
+        };
         return new ControllerLoop(parts, sampling, node.Resp.State.KeyTraffic, node.Clock, node.Logger).RunAsync(stop);
 
         void SetCores(double cores)

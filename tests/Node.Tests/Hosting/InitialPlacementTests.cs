@@ -1,3 +1,4 @@
+using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Hosting;
 
@@ -30,6 +31,19 @@ public sealed class InitialPlacementTests
         var shards = BootstrapLayout.Shards(new FoundCluster("c", 4, 4, 3));
         Assert.Equal(
             ["123", "234", "341", "412"], shards.Select(shard => string.Concat(shard.Replicas.Select(r => r.Node))));
+    }
+
+    [Theory]
+    [InlineData(4)]
+    [InlineData(5)]
+    public void Every_node_of_a_new_cluster_can_take_a_leadership_off_any_other(int nodes)
+    {
+        var shards = BootstrapLayout.Shards(new BootstrapAtLevel("c", nodes, 4 * nodes, 3, CommandLevel.Current));
+        Assert.All(shards.GroupBy(shard => shard.Replicas[0].Node), led => Assert.Equal(
+            (4, nodes), (led.Count(), led.SelectMany(shard => shard.Replicas).DistinctBy(each => each.Node).Count())));
+        Assert.All(
+            shards.SelectMany(shard => shard.Replicas).CountBy(replica => replica.Node),
+            node => Assert.InRange(node.Value, 11, 13));
     }
 
     [Fact]

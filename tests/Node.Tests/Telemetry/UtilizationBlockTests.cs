@@ -85,7 +85,7 @@ public class UtilizationBlockTests
         var bytes = Encode(Sample(0));
         bytes[0] = 9;
         Assert.False(UtilizationBlock.TryDecode(bytes, out _, out _, out var error));
-        Assert.Equal("utilization block version 9; this node reads versions 1 to 6", error);
+        Assert.Equal("utilization block version 9; this node reads versions 1 to 7", error);
     }
 
     [Fact]

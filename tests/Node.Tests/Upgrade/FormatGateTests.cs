@@ -181,6 +181,7 @@ public sealed class FormatGateTests
         ["version ShardIntents 1"] = Features.Transactions,
         ["version UtilizationBlock 5"] = Features.LoadDetails,
         ["version UtilizationBlock 6"] = Features.HealthReports,
+        ["version UtilizationBlock 7"] = Features.Backlogs,
     };
 
     /// <summary>Optional fields of messages, which are never stored and which release 1.2.0 ignores.</summary>

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text;
+using ShardStore.Engine;
 using ShardStore.Node.Shards.Routing;
 using ShardStore.Raft;
 
@@ -50,7 +51,9 @@ public static class BootstrapLayout
         var count = found.Shards;
         var shards = ImmutableArray.CreateBuilder<ShardRecord>(count);
         var replicas = Math.Min(found.Replicas, found.NodeCount);
-        var byZone = found.Zones is { } zones ? new ZonePlacement(zones) : null;
+        var varies = found is BootstrapAtLevel { Level: var level } && Features.VariedFollowers.IsEnabledAt(level);
+        var byZone = found.Zones is { } zones ? new ZonePlacement(zones, varies)
+            : varies ? new ZonePlacement([.. Enumerable.Repeat("", found.NodeCount)], varies) : null;
         for (var i = 0; i < count; i++)
         {
             var first = (int)((long)i * ShardMap.SlotCount / count);
@@ -76,9 +79,12 @@ public static class BootstrapLayout
 /// <summary>Places the shards of a new cluster, one after the other. Leaders take turns. Each further replica goes to
 /// the zone that has the fewest of the shard, and there to the node that will hold the least.</summary>
 /// <param name="zones">The zone of each node; node 1 comes first.</param>
-internal sealed class ZonePlacement(IReadOnlyList<string> zones)
+/// <param name="variesFollowers">The shards of one leader get different followers, so that any node can take load off
+/// it.</param>
+internal sealed class ZonePlacement(IReadOnlyList<string> zones, bool variesFollowers)
 {
     private readonly int[] _followed = new int[zones.Count];
+    private readonly int[][] _followedOf = [.. zones.Select(_ => new int[zones.Count])];
     private int _shards;
 
     /// <summary>The numbers of the nodes for the next shard, its leader first.</summary>
@@ -89,8 +95,10 @@ internal sealed class ZonePlacement(IReadOnlyList<string> zones)
         while (chosen.Count < replicas)
         {
             var next = Enumerable.Range(leader + 1, zones.Count).Select(turn => turn % zones.Count).Except(chosen)
-                .MinBy(node => (chosen.Count(other => zones[other] == zones[node]), _followed[node]));
+                .MinBy(node => (chosen.Count(other => zones[other] == zones[node]), _followed[node],
+                    variesFollowers ? _followedOf[leader][node] : 0));
             _followed[next]++;
+            _followedOf[leader][next]++;
             chosen.Add(next);
         }
         return chosen.Select(node => node + 1);

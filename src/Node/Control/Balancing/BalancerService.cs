@@ -98,7 +98,7 @@ public sealed class BalancerService(
         var policy = _learning.Tune(view, _policy.Policy);
         var snapshot = _demand.Refine(Measure(view, round, policy, nowMonotonicMs, unixMs), nowMonotonicMs);
         _learning.Learn(view, snapshot, unixMs);
-        snapshot = Layouts.Complete(snapshot, view, unixMs);
+        snapshot = UnservedDemand.Add(Layouts.Complete(snapshot, view, unixMs));
         var decision = Planner.Decide(snapshot, unixMs, seed: (ulong)view.Map.Epoch);
         var latest = new ControllerRound(unixMs, snapshot, decision, round)
         {
@@ -146,6 +146,23 @@ public sealed class BalancerService(
             Recommendations = [.. Planner.Continue(snapshot, unixMs, seed: (ulong)view.Map.Epoch)],
         };
         return RecommendationKeeper.Starts(view, last with { AtMs = unixMs, Snapshot = snapshot, Decision = decision });
+    }
+
+    /// <inheritdoc cref="ClusterTelemetry.SaturatedSamples"/>
+    public long SaturatedSamples => telemetry.SaturatedSamples;
+
+    /// <summary>Starts the leader transfers that relieve saturated nodes. It changes nothing here, so it may run on any
+    /// thread, also during a round.</summary>
+    public IEnumerable<MetaCommand> Relieve(MetaView view, long nowMonotonicMs, long unixMs)
+    {
+        if (Latest is not { } last || snapshots.Refresh(last.Snapshot, view, nowMonotonicMs, unixMs) is not { } second
+            || !second.Nodes.Any(node => node.UnservedShare > 0))
+            return [];
+        var decision = last.Decision with
+        {
+            Recommendations = [.. Planner.Relieve(second, unixMs, seed: (ulong)view.Map.Epoch)],
+        };
+        return RecommendationKeeper.Starts(view, last with { AtMs = unixMs, Snapshot = second, Decision = decision });
     }
 
     /// <summary>Where another node is the controller: forecasts and measures as the controller does.</summary>

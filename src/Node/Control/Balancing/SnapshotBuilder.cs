@@ -26,6 +26,15 @@ public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads
     /// <summary>A new leader reaches the shard map within this time after its transfer has ended. Unit: ms.</summary>
     private const long LeaderReportMs = 2_000;
 
+    /// <summary>The time that a sample covers, less the time in which the end of a move is recorded.</summary>
+    private const long SampleMs = 900;
+
+    private const int UsualSecondsMax = 30;
+
+    /// <summary>A saturation may begin in the middle of a sample, and the CPU for compiling code is not counted.
+    /// </summary>
+    private const double SaturatedShareMin = 0.6;
+
     private readonly ResourceWatch _resources = new(telemetry);
     private readonly StorageWatch _storage = new(telemetry);
     private readonly CopySpeed _copies = new(shard => telemetry.Demand(shard)?.Demand);
@@ -68,6 +77,9 @@ public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads
             Nodes = [.. view.Nodes.Select(node => _resources.Complete(
                 (view.IsLeader ? NodeOf(node, nowMonotonicMs) : MeasuredOf(node, nowMonotonicMs)) with
                 {
+                    UsualCpu = view.IsLeader
+                        ? UsualCpu(node.Number, LastMoveMs(finished, new NodeId(node.Number)), unixMs)
+                        : null,
                     Region = regions.Of(node.Zone),
                     InMaintenance = node.IsInMaintenance(unixMs),
                     SilentSeconds = SilentMs(node.Number, nowMonotonicMs) / 1000.0,
@@ -95,6 +107,62 @@ public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads
             DecisionSeconds = DecisionSeconds(loads.StepSeconds),
             Policy = policy,
         };
+    }
+
+    /// <summary>Any thread: the last round's snapshot with the present placement and the newest second. Null if the
+    /// policy or the members have changed since.</summary>
+    public ClusterSnapshot? Refresh(ClusterSnapshot last, MetaView view, long nowMonotonicMs, long unixMs)
+    {
+        var nodes = last.Nodes.ToDictionary(node => node.Id.Value);
+        if (last.Policy.Version != (view.Policy?.Version ?? 0) || !view.KnowsAllHolders()
+            || !view.Nodes.All(node => nodes.ContainsKey(node.Number)))
+            return null;
+        var (shards, finished) = (last.Shards.ToDictionary(shard => shard.Id), MoveRecords.Finished(view));
+        return last with
+        {
+            Nodes = [.. view.Nodes.Select(node => Refresh(nodes[node.Number], node))],
+            Shards = [.. view.Map.Shards.Select(ShardOf).Select(shard => shard with
+            {
+                AttributedCpuCores = shard.AttributedCpuCores * nodes.GetValueOrDefault(shard.Leader.Value)?.Speed,
+                Entry = shards.GetValueOrDefault(shard.Id)?.Entry ?? default,
+                Tenants = shards.GetValueOrDefault(shard.Id)?.Tenants ?? TenantMix.None,
+            })],
+            InFlight = MoveRecords.InFlight(view),
+            Resharding = ReshardingOf(view),
+            RecentMoves = finished,
+            VetoedShards = RecommendationKeeper.VetoedShards(view, unixMs),
+        };
+
+        NodeLoad Refresh(NodeLoad known, NodeRecord record)
+        {
+            var now = MeasuredOf(record, nowMonotonicMs);
+            var sampledMs = unixMs - (telemetry.Node(record.Number)?.AgeMs(nowMonotonicMs) ?? 0);
+            // A sample that shows an earlier placement makes its node neither a source nor a target.
+            var isOutdated = LastMoveMs(finished, known.Id) > sampledMs - SampleMs || view.Active.Any(move =>
+                move.Kind == MoveKind.LeaderTransfer && (move.From == record.Number || move.To == record.Number));
+            return known with
+            {
+                State = now.State,
+                IsLeaving = now.IsLeaving,
+                IsStarting = now.IsStarting,
+                InMaintenance = record.IsInMaintenance(unixMs),
+                IsUnstable = known.IsUnstable || isOutdated,
+                UnservedShare = isOutdated ? 0 : now.UnservedShare,
+                Entry = now.Entry,
+                Utilization = known.Utilization with { Cpu = now.Utilization.Cpu },
+                Used = known.Used with { CpuCores = now.Utilization.Cpu * known.CapacityCores },
+            };
+        }
+    }
+
+    private static long LastMoveMs(ImmutableArray<FinishedMove> finished, NodeId node) =>
+        finished.Where(move => move.From == node || move.To == node).Max(move => (long?)move.EndedMs) ?? 0;
+
+    private double? UsualCpu(int node, long movedMs, long unixMs)
+    {
+        var seconds = (int)Math.Min(UsualSecondsMax, ((unixMs - movedMs) / 1000.0) - DelaySeconds);
+        var key = new SeriesKey(SeriesKind.Node, node, LoadMetric.CpuShare);
+        return seconds > CpuSmoothing.Over ? Mean(key, seconds) : null;
     }
 
     private static ImmutableArray<ShardId> ReshardingOf(MetaView view) =>
@@ -160,6 +228,8 @@ public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads
             Loops = used.Loops,
             LogEntriesPerSecond = used.LogEntriesPerSecond,
             IsStarting = used.IsStarting && !down,
+            // Requests also pile up behind a slow disk or a missing leader, which more CPU would not help.
+            UnservedShare = !down && used.CpuShare >= SaturatedShareMin ? used.UnservedShare ?? 0 : 0,
             Entry = new EntryLoad(entry.Requests)
             {
                 ForwardedPerSecond = entry.Forwarded,

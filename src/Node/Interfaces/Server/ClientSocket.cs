@@ -20,6 +20,7 @@ internal sealed class ClientSocket(Wire wire, EventLoop loop, ILogger logger) : 
     public int Descriptor { get; } = (int)wire.Socket.SafeHandle.DangerousGetHandle();
     public bool IsReadable { get; private set; }
     public bool IsHungUp { get; private set; }
+    public int AvailableBytes => wire.Socket.Available;
 
     public void Serve(ServerState server, bool isStandalone)
     {

@@ -37,6 +37,10 @@ internal sealed class ConnectionRegistry
         }
     }
 
+    /// <summary>On that loop: its connections that may be waiting for the node's CPU.</summary>
+    public IEnumerable<RespConnection> ActiveOn(int loop) => _open.Select(static each => each.Value)
+        .Where(connection => connection.Loop.Index == loop && connection.IsActive);
+
     public RespConnection? Find(long id) => _open.GetValueOrDefault(id);
 
     public void Add(RespConnection connection) => _open[connection.Session.Id] = connection;

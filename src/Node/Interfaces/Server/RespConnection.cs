@@ -87,6 +87,16 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
     /// <summary>The number of requests that have been read.</summary>
     public long RequestCount => _requests.StartedCount;
 
+    /// <summary>It has sent requests lately, and neither a blocking command, a pause, its tenant's quota nor its own
+    /// reading holds them up. Loop only.</summary>
+    public bool IsActive => (_quietChecks < IdleChecks || _isPaused) && !IsAborted && !Session.IsHeld && !_isThrottled
+        && !_requests.IsDelayed && _stuckSinceMs == 0;
+
+    public long UnansweredCount => _requests.StartedCount - _requests.AnsweredCount;
+
+    /// <summary>The size of the requests that have arrived and have not started. Loop only.</summary>
+    public long UnreadBytes => _held.Rest.Length + _socket.AvailableBytes;
+
     internal bool IsBackedUp => !_isGone && _replies.Length > Session.HeldBytesMax;
 
     /// <summary>The node has closed the connection, and the client has yet to receive the last replies.</summary>

@@ -15,6 +15,9 @@ internal interface IClientSocket
     /// <summary>There may be bytes to receive, or the end of the stream.</summary>
     bool IsReadable { get; }
 
+    /// <summary>The bytes that wait in the kernel, as far as that is known.</summary>
+    int AvailableBytes => 0;
+
     /// <summary>The client has closed its side, possibly after bytes that have not been received yet.</summary>
     bool IsHungUp { get; }
 

@@ -16,10 +16,14 @@ public sealed class ClusterTelemetry
     private readonly Lock _lock = new();
     private readonly SortedDictionary<int, KnownNode> _nodes = [];
     private readonly SortedDictionary<int, KnownDemand> _demands = [];
+    private long _saturatedSamples;
 
     public ClusterTelemetry() => Health = new NodeHealth(this);
 
     public NodeHealth Health { get; }
+
+    /// <summary>How many samples of saturated nodes have arrived so far.</summary>
+    public long SaturatedSamples => Volatile.Read(ref _saturatedSamples);
 
     /// <summary>What the balancer on this node has concluded from the samples.</summary>
     public IReadOnlyList<Balancer.SlowDisk> SlowDisks { get; set; } = [];
@@ -40,6 +44,7 @@ public sealed class ClusterTelemetry
             _nodes[number] = new KnownNode(block.Node, sampledMs, (known?.InConsensusFrames ?? 0) + 1);
             foreach (var demand in block.Demands)
                 Remember(demand, number, sampledMs);
+            _saturatedSamples += block.Node.UnservedShare > 0 ? 1 : 0;
             return true;
         }
     }
@@ -53,6 +58,7 @@ public sealed class ClusterTelemetry
             _nodes[own.Node] = new KnownNode(own, nowMs, frames);
             foreach (var demand in led)
                 Remember(demand, own.Node, nowMs);
+            _saturatedSamples += own.UnservedShare > 0 ? 1 : 0;
         }
     }
 

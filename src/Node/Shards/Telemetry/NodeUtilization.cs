@@ -62,5 +62,9 @@ public readonly record struct NodeUtilization(int Node, uint Sequence)
     /// <summary>A node reports it only once the upgrade to 1.5.0 is finalized.</summary>
     public HealthReport? Health { get; init; }
 
+    /// <summary>The requests that pile up, as a share of those that were served. A node reports it only once the
+    /// upgrade to 1.6.0 is finalized, and only with <see cref="Health"/>.</summary>
+    public float? UnservedShare { get; init; }
+
     public float OpsPerSecond => ReadsPerSecond + WritesPerSecond;
 }

@@ -10,7 +10,11 @@ namespace ShardStore.Node.Shards.Telemetry;
 /// </summary>
 public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDemand[] Demands)
 {
-    public const byte Version = 6;
+    public const byte Version = 7;
+
+    /// <summary>The newest version that 1.5.0 reads. It lacks the unserved share, which follows the health report.
+    /// </summary>
+    private const byte VersionBeforeUnserved = 6;
 
     /// <summary>The newest version that 1.4.0 reads. It lacks the health report and the size of the files, which
     /// follow the node's details.</summary>
@@ -53,7 +57,7 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
 
     private const int DemandsMaxBefore = 64;
 
-    public const int BlockBytesMax = NodePartBytes + sizeof(float) + NodeDetailBytes + HealthBytes
+    public const int BlockBytesMax = NodePartBytes + sizeof(float) + NodeDetailBytes + HealthBytes + sizeof(float)
         + (DemandsMax * (DemandBytes + DemandDetailBytes));
 
     /// <summary>Memory and size are sent in KiB: 32 bits hold 4 TiB.</summary>
@@ -63,7 +67,7 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
 
     private byte EncodedVersion =>
         Node.ErrorsPerSecond is null ? VersionBeforeErrors : Node.Entry is null ? VersionBeforeDetails
-        : Node.Health is null ? VersionBeforeHealth : Version;
+        : Node.Health is null ? VersionBeforeHealth : Node.UnservedShare is null ? VersionBeforeUnserved : Version;
 
     /// <summary>Writes the block to the start of <paramref name="into"/> and returns its length.</summary>
     public int Encode(Span<byte> into)
@@ -99,6 +103,8 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
             EncodeHealth(ref writer, Node.Health.GetValueOrDefault());
             writer.Single(Node.DiskBytes);
         }
+        if (EncodedVersion > VersionBeforeUnserved)
+            writer.Single(Node.UnservedShare.GetValueOrDefault());
         foreach (var demand in Demands)
             EncodeDemand(ref writer, demand, EncodedVersion);
         return writer.Written;
@@ -129,6 +135,8 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
             node = DecodeDetails(ref reader, node);
         if (bytes[0] > VersionBeforeHealth)
             node = node with { Health = DecodeHealth(ref reader), DiskBytes = reader.Single() };
+        if (bytes[0] > VersionBeforeUnserved)
+            node = node with { UnservedShare = reader.Single() };
         for (var i = 0; i < demands.Length; i++)
             demands[i] = DecodeDemand(ref reader, bytes[0]);
         if (reader.HasBadNumber)
@@ -158,7 +166,7 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
     private static int BytesOf(byte version, int demands) =>
         NodePartBytes + (version > VersionBeforeErrors ? sizeof(float) : 0) + (demands * DemandBytes)
         + (version > VersionBeforeDetails ? NodeDetailBytes + (demands * DemandDetailBytes) : 0)
-        + (version > VersionBeforeHealth ? HealthBytes : 0);
+        + (version > VersionBeforeHealth ? HealthBytes : 0) + (version > VersionBeforeUnserved ? sizeof(float) : 0);
 
     private static int DemandsIn(ReadOnlySpan<byte> bytes) =>
         bytes[1] & ~DiskLowFlag & (bytes[0] > VersionBeforeDamage ? ~DamagedFlag : ~0);
