@@ -207,6 +207,13 @@ public static class Features
     public static Feature ChangeStreams { get; } = new(
         CommandLevel.Release15, "The changes of keys can be captured into streams, and exported to another server.");
 
+    public static Feature ResilientStreams { get; } = new(
+        CommandLevel.Release16,
+        "Change streams survive bursts, lazy consumers, SWAPDB and restores, and a deleted one stays protected.");
+
+    public static Feature SparseBitOperations { get; } = new(
+        CommandLevel.Release16, "BITOP stores a sparse result for sparse bitmaps.");
+
     public static Feature CheckedRecoveries { get; } = new(
         CommandLevel.Release15, "A recovery is rejected if a move has retired one of the replicas in its plan.");
 
