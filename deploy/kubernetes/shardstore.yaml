@@ -12,7 +12,8 @@
 # redirects to the pods by name.
 # The optional secret shardstore-metrics gives a new cluster the read-only user that podmonitor.yaml logs in as.
 # To add nodes, raise replicas. To remove the last one, run `ctl drain shardstore-3 --watch` and
-# `ctl remove shardstore-3`, lower replicas, and delete the claim data-shardstore-3.
+# `ctl remove shardstore-3`, then `kubectl scale` by one, lower replicas here,
+# and delete the claim data-shardstore-3.
 # A pod that has lost its volume rejoins by itself.
 apiVersion: v1
 kind: Service
@@ -95,13 +96,12 @@ spec:
           type: RuntimeDefault
       affinity:
         podAntiAffinity:
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels:
-                    app.kubernetes.io/name: shardstore
+          # Each pod needs a machine of its own. Delete this for a test cluster with fewer machines.
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/name: shardstore
       containers:
         - name: node
           image: shardstore:dev
@@ -285,3 +285,30 @@ spec:
         resources:
           requests:
             storage: 10Gi
+---
+# Rejects a change that would delete pods without draining them, in every namespace. It needs Kubernetes 1.30.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: shardstore
+spec:
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [apps]
+        apiVersions: [v1]
+        operations: [UPDATE]
+        resources: [statefulsets]
+        resourceNames: [shardstore]
+  validations:
+    - expression: object.spec.replicas >= oldObject.spec.replicas
+      message: >-
+        lowering spec.replicas would delete ShardStore nodes without draining them. To remove a node, run ctl drain and
+        ctl remove, and then kubectl scale by one.
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: shardstore
+spec:
+  policyName: shardstore
+  validationActions: [Deny]

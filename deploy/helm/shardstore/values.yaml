@@ -23,7 +23,11 @@ autoscaling:
   minNodes: 3
   maxNodes: 6
 
-# With Argo CD or `helm template`, a cluster-wide ValidatingAdmissionPolicy rejects a sync that would delete Pods.
+# Each Pod needs a machine of its own. Set this for a test cluster, where one machine's failure may lose all replicas.
+allowSharedMachines: false
+
+# From Kubernetes 1.30 on, a cluster-wide ValidatingAdmissionPolicy rejects a rollback or a sync that would delete Pods.
+# Turn it off if you have rights only in your namespace.
 scaleGuard:
   enabled: true
 

@@ -54,21 +54,34 @@ public sealed class HelmTests : IAsyncLifetime
         Assert.Contains("to rejoin", Kubelet.Logs());
         await CheckRightsAndVariantsAsync();
         await CheckUnquotedNumbersAsync();
-        await CheckScaleGuardAsync();
     }
 
-    /// <summary>Like Argo CD, this renders the chart without access to the cluster, and so with three Pods.</summary>
-    private async Task CheckScaleGuardAsync()
+    [CondaFact(KubernetesServer.Program)]
+    public async Task Neither_a_rollback_nor_a_lower_number_of_pods_nor_one_machine_can_remove_a_majority()
     {
-        Assert.DoesNotContain("kind: ValidatingAdmissionPolicy", await Server.RunAsync(
-            "helm", "install", "other", DeployFiles.Chart, "--dry-run=server", "-n=absent", "--create-namespace"));
-        await Server.CreateAsync(await Server.RunAsync(
-            "helm", "template", "shardstore", DeployFiles.Chart, "--show-only", "templates/scaleguard.yaml"));
-        string[] sync = ["patch", "statefulset/shardstore", "--dry-run=server", "-p", """{"spec":{"replicas":3}}"""];
+        await CreateSurroundingsAsync();
+        await HelmAsync("install");
+        await Server.RunAsync("kubectl", "scale", "statefulset/shardstore", "--replicas=7");
+        await HelmAsync("upgrade");
+        string[] sync = ["patch", "statefulset/shardstore", "--dry-run=server", "-p", """{"spec":{"replicas":6}}"""];
         await Waiting.UntilAsync(
             async () => (await Server.TryRunAsync("kubectl", sync)).Errors.Contains("without draining them"),
             s_timeout, () => "a sync may delete Pods");
-        await Server.RunAsync("kubectl", "scale", "statefulset/shardstore", "--replicas=3", "--dry-run=server");
+        var rollback = await Server.TryRunAsync("helm", "rollback", "shardstore", "1", "--force-conflicts");
+        Assert.Contains("without draining them", rollback.Errors);
+        Assert.Contains("without draining them", (await ScaleAsync(3)).Errors);
+        (await ScaleAsync(6)).Checked();
+        (await ScaleAsync(0)).Checked();
+
+        var spec = (await Server.GetAsync(Set))["spec"]!;
+        var apart = spec["template"]!["spec"]!["affinity"]!["podAntiAffinity"]!;
+        Assert.Equal(7, (int?)spec["replicas"]);
+        Assert.Equal(
+            "kubernetes.io/hostname",
+            (string?)apart["requiredDuringSchedulingIgnoredDuringExecution"]![0]!["topologyKey"]);
+
+        Task<ToolResult> ScaleAsync(int pods) =>
+            Server.TryRunAsync("kubectl", "scale", "statefulset/shardstore", $"--replicas={pods}", "--dry-run=server");
     }
 
     private async Task CheckRightsAndVariantsAsync()

@@ -20,7 +20,8 @@ public sealed class KubernetesTests
         Assert.Equal(
             [
                 "PodDisruptionBudget/shardstore", "Service/shardstore", "Service/shardstore-clients",
-                "StatefulSet/shardstore",
+                "StatefulSet/shardstore", "ValidatingAdmissionPolicy/shardstore",
+                "ValidatingAdmissionPolicyBinding/shardstore",
             ],
             objects.Select(one => $"{one["kind"]}/{one["metadata"]!["name"]}").Order());
     }

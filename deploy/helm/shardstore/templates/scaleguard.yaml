@@ -1,12 +1,8 @@
 {{- /*
-Argo CD and `helm template` cannot look up the current number of Pods, so their StatefulSet may have fewer. They cannot
-find any ServiceAccount either. An installation by Helm needs no rights beyond its namespace. With --create-namespace,
-that namespace does not exist yet, but whoever may look into it then may look into every namespace.
+`helm rollback` restores an old number of Pods, and Argo CD and `helm template` cannot look up the current one. Only the
+API server can stop them before Pods are deleted.
 */}}
 {{- if and (.Values.scaleGuard).enabled (semverCompare ">=1.30-0" .Capabilities.KubeVersion.Version) }}
-{{- $account := lookup "v1" "ServiceAccount" .Release.Namespace "default" }}
-{{- if not $account }}{{ $account = lookup "v1" "ServiceAccount" "default" "default" }}{{ end }}
-{{- if not $account }}
 {{- $name := include "shardstore.name" . }}
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -18,19 +14,28 @@ spec:
   matchConstraints:
     namespaceSelector:
       matchLabels: {kubernetes.io/metadata.name: {{ quote .Release.Namespace }}}
-    # Automatic scaling and `kubectl scale` use the scale subresource, which this rule does not match.
     resourceRules:
       - apiGroups: [apps]
         apiVersions: [v1]
         operations: [UPDATE]
-        resources: [statefulsets]
+        resources: [statefulsets, statefulsets/scale]
         resourceNames: [{{ $name }}]
+  # Automatic scaling drains a node before it deletes the Pod.
+  matchConditions:
+    - name: not-the-cluster-itself
+      expression: request.userInfo.username != "system:serviceaccount:{{ .Release.Namespace }}:{{ $name }}"
+  variables:
+    - {name: wanted, expression: "has(object.spec.replicas) ? object.spec.replicas : 0"}
+    - {name: current, expression: "has(oldObject.spec.replicas) ? oldObject.spec.replicas : 0"}
   validations:
-    - expression: object.spec.replicas >= oldObject.spec.replicas
+    # `kubectl scale` may stop the whole cluster, or delete one Pod.
+    - expression: >-
+        variables.wanted >= variables.current || (object.kind == "Scale"
+        && (variables.wanted == 0 || (variables.wanted >= 3 && variables.wanted == variables.current - 1)))
       message: >-
-        lowering spec.replicas would delete ShardStore nodes without draining them. In Argo CD, add /spec/replicas to
-        ignoreDifferences and set the sync option RespectIgnoreDifferences=true. To remove a node, run ctl drain and
-        ctl remove, and then kubectl scale.
+        lowering spec.replicas would delete ShardStore nodes without draining them. Instead of helm rollback, upgrade
+        with the old values. In Argo CD, add /spec/replicas to ignoreDifferences and set the sync option
+        RespectIgnoreDifferences=true. To remove a node, run ctl drain and ctl remove, and then kubectl scale by one.
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -41,5 +46,4 @@ metadata:
 spec:
   policyName: {{ $name }}.{{ .Release.Namespace }}
   validationActions: [Deny]
-{{- end }}
 {{- end }}
