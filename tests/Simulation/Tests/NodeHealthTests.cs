@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Resp;
 using ShardStore.Simulation.Checks;
@@ -75,6 +76,28 @@ public sealed class NodeHealthTests
         _cluster.Network.Deaf.UnionWith(_cluster.Alive.Select(node => (node.Number, BootstrapLayout.MetaGroup)));
         Run(25 * Second);
         Assert.All(_cluster.Alive, node => Assert.Equal("OK", Call(node, "SET k v")));
+    }
+
+    [Fact]
+    public void A_node_without_a_controller_rejects_clients_if_another_node_has_newer_users()
+    {
+        StartAll();
+        var (node, controller) = (Follower, _jobs.Controller!);
+        var users = ImmutableSortedDictionary<string, string>.Empty.Add("default", "on nopass ~* &* +@all");
+        controller.OnLoop(core => core.Meta.Propose(new SetUsers(users.Add("app", "on nopass"), 0), _ => { }));
+        WaitUntil(() => node.Core!.Meta.State.Users is not null);
+        _cluster.Network.Deaf.Add((node.Number, BootstrapLayout.MetaGroup));
+        controller.OnLoop(core => core.Meta.Propose(new SetUsers(users, 1), _ => { }));
+        WaitUntil(() => controller.Core!.Meta.State.Users!.Version == 2);
+        _cluster.Network.Deaf.UnionWith(_cluster.Alive.Select(each => (each.Number, BootstrapLayout.MetaGroup)));
+        Run(10_000_000);
+        Assert.EndsWith("this node has missed a change of the users", Call(node, "AUTH app any"));
+        Assert.Equal("PONG", Call(controller, "PING"));
+
+        _cluster.Network.Deaf.Clear();
+        WaitUntil(() => node.IsServing);
+        Assert.Equal(2, node.Core!.Meta.State.Users!.Version);
+        Assert.Equal("OK", Call(node, "SET k v"));
     }
 
     [Fact]

@@ -30,6 +30,8 @@ public sealed class UserDirectory
     private bool _isSettled;
     private volatile bool _isCurrent;
     private volatile string? _staleReason;
+    private string? _stall;
+    private bool _hasMissedUsers;
 
     /// <exception cref="UsageException">A file with users cannot be used.</exception>
     public UserDirectory(
@@ -61,6 +63,19 @@ public sealed class UserDirectory
             if (Accounts.Version != before)
                 Outdated?.Invoke();
             _isCurrent = true;
+        };
+        var watch = new MissedUsersWatch(access);
+        access.Host.Ticked += nowMicros =>
+        {
+            if (!_isCurrent)
+                return;
+            watch.Tick(nowMicros);
+            if (watch.HasMissed == _hasMissedUsers)
+                return;
+            _hasMissedUsers = watch.HasMissed;
+            if (_hasMissedUsers)
+                UserLog.Missed(log);
+            SetStale(_stall);
         };
         if (options != new AccessOptions())
             access.Host.Ticked += nowMicros => Found(access, nowMicros);
@@ -112,6 +127,8 @@ public sealed class UserDirectory
     /// <summary>Takes what keeps the node from following the metadata, or null once it follows again.</summary>
     internal void SetStale(string? problem)
     {
+        _stall = problem;
+        problem ??= _hasMissedUsers ? "has missed a change of the users" : null;
         _staleReason = problem is null ? null : $"this node {problem}";
         if (problem is not null)
             Outdated?.Invoke();

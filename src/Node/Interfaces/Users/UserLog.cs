@@ -26,6 +26,10 @@ internal static partial class UserLog
         "Failed to record the users that this node was started with, so its next start may apply them again: {Reason}")]
     public static partial void NotRecorded(ILogger log, string reason);
 
+    [LoggerMessage(5209, LogLevel.Error,
+        "This node rejects clients until it reaches a controller, because another node has newer users")]
+    public static partial void Missed(ILogger log);
+
     [LoggerMessage(5204, LogLevel.Warning, "Ignoring {Reason}")]
     public static partial void FileIgnored(ILogger log, string reason);
 
