@@ -47,6 +47,7 @@ public sealed class NodeRuntime : IAsyncDisposable
         Tasks = new NodeTasks(this);
         _parts = new PartOptions(options, identity, directory.Identity!.DiskId);
         Logger = environment.Loggers.CreateLogger($"shardstore.{options.Id}");
+        Origin = new DirectoryOrigin(this);
         Counters = NewCounters();
         Log = _parts.OpenLog();
         Feed = new UtilizationFeed(Telemetry, Clock);
@@ -94,9 +95,7 @@ public sealed class NodeRuntime : IAsyncDisposable
             Time = () => Clock.WallMicros,
             Tls = options.Tls.Listen is { } listen ? new TlsClients(tls!, listen) : null,
         };
-        var audit = environment.Loggers.CreateLogger($"{AuditLog.Category}.{options.Id}");
-        var front = new ClientFront(Core, Logger) { AuditLogger = audit, Directory = options.Dir };
-        var server = front.Create(clients, options.Access);
+        var server = NewClientFront().Create(clients, options.Access);
         Resp = new RespServer(server, events, environment.Loggers.CreateLogger<RespServer>());
         inbox.Relay = Resp.State.Options.Relay;
         Transport.Credentials = Credentials = new PeerCredentials(options.Dir, identity.ClusterId, server.Users);
@@ -140,6 +139,7 @@ public sealed class NodeRuntime : IAsyncDisposable
     internal PeerCredentials Credentials { get; }
     internal PeerSecretKeeper SecretKeeper { get; }
     internal ChangedOptions ChangedOptions { get; }
+    internal DirectoryOrigin Origin { get; }
     internal LostNodeFence Fence { get; }
     internal NodeEnvironment Environment { get; }
     internal ILogger Logger { get; }
@@ -224,6 +224,12 @@ public sealed class NodeRuntime : IAsyncDisposable
         FinalizedLevel = () => Directory.Identity?.FinalizedLevel ?? 0,
     };
 
+    private ClientFront NewClientFront() => new(Core, Logger)
+    {
+        AuditLogger = Environment.Loggers.CreateLogger($"{AuditLog.Category}.{Options.Id}"),
+        Directory = Options.Dir,
+    };
+
     private PeerRouter NewRouter(TransportOptions peers, PeerInbox inbox)
     {
         var options = new RouterOptions(peers.Node, peers.DiskId, Options.ElectionMs, Random.Shared.Next());
@@ -240,7 +246,7 @@ public sealed class NodeRuntime : IAsyncDisposable
         {
             Decider = new ScaleDecider(Telemetry, ScaleProviders.Of(Options.Scaling), new ScaleTiming()),
         },
-        Backup = new BackupSeams { OnLost = Fence.OnRejected, Logger = Logger },
+        Backup = new BackupSeams { OnLost = Fence.OnRejected, IsCopy = () => Origin.IsCopy, Logger = Logger },
         Recovery = new RecoverySeams(() => Peers.Select(peer => peer.Node), RestartWith),
         Directory = new DirectoryLevel(Directory.Identity!.FinalizedLevel, Directory.RaiseLevel),
         Routes = _routes,

@@ -18,6 +18,7 @@ internal sealed class NodeWiring(NodeRuntime node, ILogger logger, Func<bool> is
     {
         new HistoryLoader(Core.Meta.Machine, node.Loads, node.Clock).RunOn(Core.Hosts.First);
         ConnectGuard(node.Guard);
+        Core.Hosts.First.Ticked += node.Origin.Tick;
         node.Loops.SlowTurn += (watch, cost) => ControllerLog.TurnSlow(
             logger, isWarm() ? LogLevel.Warning : LogLevel.Debug, watch.LastMicros / 1000, cost.CpuMicros / 1000,
             cost.PausedMicros / 1000, cost.CompilingMicros / 1000, watch.SlowestPartMicros / 1000, watch.SlowestPart);

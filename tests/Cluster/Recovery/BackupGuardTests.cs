@@ -48,6 +48,31 @@ public sealed class BackupGuardTests : IDisposable
         await RestoreRelease13Async(cluster);
     }
 
+    [Fact]
+    public async Task A_copied_directory_continues_the_backup_only_after_an_operator_has_confirmed_that()
+    {
+        await using var cluster = await LiveCluster.StartAsync(
+            new ClusterShape { Nodes = 1, Replicas = 1, Shards = 1, Loops = 1, More = ["--backup-to", Repository] });
+        using var api = new AdminApi(cluster.AdminPorts);
+        await api.AwaitBackupAsync();
+        await cluster.StopAsync(0);
+        Directory.Move(cluster.DirOf(0), cluster.DirOf(0) + ".original");
+        (await ToolProcess.RunAsync("cp", "-a", cluster.DirOf(0) + ".original", cluster.DirOf(0))).Checked();
+        var objects = Directory.GetFiles(Repository, "*", SearchOption.AllDirectories).Order();
+        await WriteAsync(cluster, "copy", count: 1);
+
+        var status = "";
+        await Waiting.UntilAsync(
+            async () => (status = (await CtlAsync(cluster, "backup", "status")).Output.ReplaceLineEndings(" "))
+                .Contains("was copied or moved", StringComparison.Ordinal),
+            LiveCluster.ReadyTimeout, () => status);
+        Assert.Equal(objects, Directory.GetFiles(Repository, "*", SearchOption.AllDirectories).Order());
+
+        await CtlAsync(cluster, "backup", "stop", "--yes");
+        (await CtlAsync(cluster, "backup", "start", "--to", Repository)).Checked();
+        await api.AwaitBackupAsync();
+    }
+
     private static Task<ToolResult> CtlAsync(LiveCluster cluster, params string[] words) =>
         Ctl.TryRunAsync(cluster.AdminPorts[0], words);
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using ShardStore.Engine;
 using ShardStore.Node.Network.Transport;
 using ShardStore.Storage.Files;
 using Xunit;
@@ -50,6 +51,21 @@ public sealed class PeerHandshakeTests : IAsyncLifetime
         Assert.Equal(1, by);
         Assert.StartsWith("n4 was removed from this cluster", reason);
         _node.Transport.RecordOf = _ => null;
+    }
+
+    [Fact]
+    public async Task A_second_process_of_a_connected_node_is_rejected_until_the_first_has_stopped()
+    {
+        await using var copy = new TestPeer(3, level: CommandLevel.Current);
+        await using (var original = new TestPeer(3, level: CommandLevel.Current))
+        {
+            await TestPeer.Connect(original, _node);
+            copy.Transport.SetPeers([_node.Address]);
+            await copy.Log.Until("another process is running as n3, so one of the two uses a copy");
+            Assert.DoesNotContain(copy.Log.Lines, line => line.StartsWith("Connected", StringComparison.Ordinal));
+            Assert.DoesNotContain(original.Log.Lines, line => line.StartsWith("Lost", StringComparison.Ordinal));
+        }
+        await copy.Log.Until("Connected to n1");
     }
 
     [Fact]

@@ -23,6 +23,7 @@ internal sealed class TestPeer : IAsyncDisposable
             RedialMsMin = 10,
             RedialMsMax = 50,
             AskMs = 50,
+            RivalMsMax = 200,
             // Who does not read on purpose is not taken for gone, however long this machine lets it wait.
             UnacknowledgedMsMax = 60_000,
         };

@@ -150,6 +150,13 @@ internal sealed partial class ArchiveCoordinator(
     private (ArchiveSurvey Survey, Upload[]? Orders) Plan(ArchiveCatalog catalog, ArchiveSurvey survey)
     {
         Diverge(LogContinuity.FindDiverged(catalog, survey));
+        if (_planner is null && catalog.Writer != 0 && seams.IsCopy()
+            && WriterTurn.MayBeInUse(catalog, survey, calls.Process))
+        {
+            _divergence ??= "the controller's data directory was copied or moved, and the original may still use "
+                + $"{_settings.Location}. Run `ctl backup start --to OTHER`, or, if the original is gone for good, "
+                + "`ctl backup stop --yes` and then `ctl backup start`";
+        }
         if (HasDiverged || (_planner is null && !_turn.TryTake(catalog, survey, calls.Process)))
             return (survey, null);
         (Catalog, _planner) = (catalog, _planner ?? new ArchivePlanner(_settings));

@@ -62,5 +62,8 @@ internal sealed record BackupSeams
     /// <summary>Must stop the node, which the repository lists as lost.</summary>
     public Action<IOException> OnLost { get; init; } = reason => throw reason;
 
+    /// <summary>Whether this node's data directory may be a copy of one that is still in use. Any thread.</summary>
+    public Func<bool> IsCopy { get; init; } = () => false;
+
     public ILogger Logger { get; init; } = NullLogger.Instance;
 }

@@ -16,6 +16,11 @@ internal sealed class WriterTurn(long roundMs = BackupSeams.DefaultRoundMs)
 
     public bool HasRival => _changes >= ForeignChangesMin;
 
+    /// <summary>The last writer is no running node of this cluster, and no recovery has replaced it.</summary>
+    public static bool MayBeInUse(ArchiveCatalog catalog, ArchiveSurvey survey, long ownProcess) =>
+        catalog.Timeline == survey.Timeline && catalog.Writer != ownProcess && (catalog.Writer == 0
+            || !survey.Replicas.SelectMany(all => all).Any(replica => replica.Process == catalog.Writer));
+
     public bool TryTake(ArchiveCatalog catalog, ArchiveSurvey survey, long ownProcess)
     {
         if (_seen?.Sequence != catalog.Sequence)
@@ -23,9 +28,7 @@ internal sealed class WriterTurn(long roundMs = BackupSeams.DefaultRoundMs)
             _changes += _seen is null ? 0 : 1;
             _seen = (catalog.Sequence, survey.TimeMs);
         }
-        var isOurs = catalog.Writer == ownProcess || (catalog.Writer != 0
-            && survey.Replicas.SelectMany(all => all).Any(replica => replica.Process == catalog.Writer));
-        if (!isOurs && catalog.Timeline == survey.Timeline
+        if (MayBeInUse(catalog, survey, ownProcess)
             && survey.TimeMs - Math.Min(catalog.Versions.AtMs, _seen.Value.SinceMs) < QuietMs)
             return false;
         (_seen, _changes) = (null, 0);

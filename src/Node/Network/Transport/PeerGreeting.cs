@@ -6,13 +6,13 @@ using ShardStore.Storage.Files;
 namespace ShardStore.Node.Network.Transport;
 
 /// <summary>What both ends say first: who they are, to which cluster they belong, and which disk they remember it from.
-/// <code>"SSPR" version:2 bodyBytes:2 | node:4 clusterBytes:2 cluster nameBytes:2 name diskBytes:2 disk flags:1 | crc:4
-/// </code>
+/// <code>"SSPR" version:2 bodyBytes:2 | node:4 clusterBytes:2 cluster nameBytes:2 name diskBytes:2 disk flags:1
+/// [process:8] | crc:4</code>
 /// Every version keeps the first eight bytes, so that a newer peer can be refused by name.</summary>
 internal sealed record PeerGreeting(int Node, string Name, string ClusterId, string DiskId)
 {
-    /// <summary>All versions have the same layout. A node of a finalized cluster sends that of its level, so that
-    /// releases which cannot read its formats refuse to talk to it.</summary>
+    /// <summary>A node of a finalized cluster sends the version of its level, so that releases
+    /// which cannot read its formats refuse to talk to it.</summary>
     private const int OldestVersion = 2;
     private const int Release13Version = 3;
     private const int Release14Version = 4;
@@ -28,6 +28,7 @@ internal sealed record PeerGreeting(int Node, string Name, string ClusterId, str
     private const int CrcBytes = 4;
     private const byte QuestionFlag = 1;
     private const byte ProofFlag = 2;
+    private const byte ProcessFlag = 4;
 
     /// <summary>Only wants the verdict: the connection ends with it.</summary>
     public bool IsQuestion { get; init; }
@@ -35,6 +36,10 @@ internal sealed record PeerGreeting(int Node, string Name, string ClusterId, str
     /// <summary>If either side sets this, a <see cref="PeerProof"/> follows the greetings. It needs version 6.
     /// </summary>
     public bool RequiresProof { get; init; }
+
+    /// <summary>Is drawn at each start, so that two copies of one disk differ. It needs version 6; 0 means unknown.
+    /// </summary>
+    public long Process { get; init; }
 
     /// <summary>The sender's finalized level. It only selects the version, so a decoded greeting has none.</summary>
     public int FinalizedLevel { get; init; }
@@ -50,7 +55,8 @@ internal sealed record PeerGreeting(int Node, string Name, string ClusterId, str
     public byte[] Encode()
     {
         byte[][] texts = [.. new[] { ClusterId, Name, DiskId }.Select(Encoding.UTF8.GetBytes)];
-        var body = sizeof(int) + texts.Sum(text => sizeof(ushort) + text.Length) + 1;
+        var body = sizeof(int) + texts.Sum(text => sizeof(ushort) + text.Length) + 1
+            + (Process == 0 ? 0 : sizeof(long));
         if (body > BodyBytesMax)
             throw new ArgumentException($"cluster id and node name have {body} bytes; the limit is {BodyBytesMax}");
         var bytes = new byte[PrefixBytes + body + CrcBytes];
@@ -69,7 +75,10 @@ internal sealed record PeerGreeting(int Node, string Name, string ClusterId, str
             text.CopyTo(rest[sizeof(ushort)..]);
             rest = rest[(sizeof(ushort) + text.Length)..];
         }
-        rest[0] = (byte)((IsQuestion ? QuestionFlag : 0) | (RequiresProof ? ProofFlag : 0));
+        rest[0] = (byte)((IsQuestion ? QuestionFlag : 0) | (RequiresProof ? ProofFlag : 0)
+            | (Process == 0 ? 0 : ProcessFlag));
+        if (Process != 0)
+            BinaryPrimitives.WriteInt64LittleEndian(rest[1..], Process);
         var checkedBytes = bytes.Length - CrcBytes;
         BinaryPrimitives.WriteUInt32LittleEndian(
             bytes.AsSpan(checkedBytes), Crc32C.Compute(bytes.AsSpan(0, checkedBytes)));
@@ -108,12 +117,14 @@ internal sealed record PeerGreeting(int Node, string Name, string ClusterId, str
         var cluster = ReadText(ref rest);
         var name = ReadText(ref rest);
         var disk = ReadText(ref rest);
-        if (rest.Length != 1 || rest[0] > (QuestionFlag | ProofFlag))
+        var hasProcess = !rest.IsEmpty && (rest[0] & ProcessFlag) != 0;
+        if (rest.Length != (hasProcess ? 1 + sizeof(long) : 1) || rest[0] > (QuestionFlag | ProofFlag | ProcessFlag))
             throw new PeerProtocolException("its handshake has an invalid ending");
         return new PeerGreeting(node, name, cluster, disk)
         {
             IsQuestion = (rest[0] & QuestionFlag) != 0,
             RequiresProof = (rest[0] & ProofFlag) != 0,
+            Process = hasProcess ? BinaryPrimitives.ReadInt64LittleEndian(rest[1..]) : 0,
         };
     }
 

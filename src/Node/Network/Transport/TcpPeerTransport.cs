@@ -24,6 +24,8 @@ public sealed class TcpPeerTransport : IAsyncDisposable
     private readonly PeerGreeting _self;
     private readonly ConcurrentDictionary<int, Peer> _peers = [];
     private readonly ConcurrentDictionary<int, PeerAddress> _known = [];
+    private readonly long _process = Random.Shared.NextInt64(1, long.MaxValue);
+    private readonly ConcurrentDictionary<int, PeerProcess> _processes = [];
     private readonly ConcurrentDictionary<string, string> _refusals = [];
     private readonly ConcurrentDictionary<Task, byte> _running = [];
     private readonly Dictionary<int, CancellationTokenSource> _dialers = [];
@@ -107,7 +109,8 @@ public sealed class TcpPeerTransport : IAsyncDisposable
             // A node without a cluster has nothing to protect, and must be able to ask an earlier release.
             var self = Guard is { Claim.Exists: false } ? Greeting() with { RequiresProof = false } : Greeting();
             var answer = await PeerHandshake.AskAsync(socket, self, at, deadline.Token);
-            var isOther = answer.Greeting is { Node: > 0 } other && other with { RequiresProof = false } != _self;
+            var isOther = answer.Greeting is { Node: > 0 } other
+                && other with { RequiresProof = false, Process = 0 } != _self;
             return isOther && JudgeNames(socket, answer.Greeting, address) is null ? answer : null;
         }
         catch (Exception error) when (error is SocketException or OperationCanceledException)
@@ -265,8 +268,18 @@ public sealed class TcpPeerTransport : IAsyncDisposable
             _refusals.TryRemove(key, out _);
             if (greeting.IsQuestion)
                 return true;
-            await ConverseWithAsync(greeting, socket, endpoint, cancel);
-            return true;
+            var process = _processes.GetOrAdd(greeting.Node, _ => new PeerProcess());
+            if (!process.TryEnter(greeting.Process))
+                return false;
+            try
+            {
+                await ConverseWithAsync(greeting, socket, endpoint, cancel);
+                return true;
+            }
+            finally
+            {
+                process.Leave();
+            }
         }
         catch (PeerTurnedAwayException verdict)
         {
@@ -296,6 +309,7 @@ public sealed class TcpPeerTransport : IAsyncDisposable
         FinalizedLevel = _options.FinalizedLevel(),
         RequiresProof = Credentials is { RequiresProof: true },
         Credentials = Credentials,
+        Process = Features.Release16Check.IsEnabledAt(_options.FinalizedLevel()) ? _process : 0,
     };
 
     private async Task<string?> JudgeAsync(
@@ -305,7 +319,20 @@ public sealed class TcpPeerTransport : IAsyncDisposable
         var refusal = other.Refusal(_self, address, RecordOf(other.Node)) ?? JudgeNames(socket, other, address);
         if (refusal is null && !other.IsQuestion && Guard is { } guard)
             await guard.CheckAsync(other, address, cancel);
-        return refusal;
+        return refusal ?? (other.IsQuestion ? null : JudgeProcess(other));
+    }
+
+    private string? JudgeProcess(PeerGreeting other)
+    {
+        var nowMs = SystemClock.NowMicros / 1000;
+        if (_processes.GetValueOrDefault(other.Node)?.WaitedMs(other.Process, nowMs) is not { } waitedMs)
+            return null;
+        // A frame on the old connection ends it at once if its process is gone.
+        Watch(other.Node);
+        return waitedMs >= _options.RivalMsMax
+            ? $"another process is running as {other.Name}, so one of the two uses a copy of the other's data "
+                + "directory; to add a node, start it with an empty --dir, a new --id and --join-existing"
+            : throw new PeerProtocolException($"an earlier process of {other.Name} is still connected");
     }
 
     /// <summary>A certificate of the cluster's is not enough: it must be that of this node.</summary>

@@ -39,6 +39,10 @@ public sealed record TransportOptions
     /// Default 3000: a few of its redials.</summary>
     public int AskMs { get; init; } = 3000;
 
+    /// <summary>How long a second process of a connected node waits before it is rejected as a copy. Unit: ms.
+    /// Default 15000: more than twice the time in which TCP's keepalive ends the connection of a dead one.</summary>
+    public int RivalMsMax { get; init; } = 15_000;
+
     /// <summary>Sent bytes that stay unacknowledged for longer end the connection: a blackholed peer is then dialled
     /// anew instead of waited for, and its leaderships are taken over. It is the machine that acknowledges, however
     /// busy the node is. Unit: ms. Default 500, half of the usual election timeout: a lost packet is survived, and two
