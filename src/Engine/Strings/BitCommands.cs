@@ -187,13 +187,13 @@ internal static class BitCommands
             context.Reply.WriteError("ERR BITOP NOT must be called with a single source key.");
             return;
         }
-        var length = 0;
+        var (length, isSparse) = (0, false);
         for (var i = 3; i < arguments.Count; i++)
         {
             var source = StringValue.Open(context, arguments[i]);
             length = Math.Max(length, source.Length);
-            // The result is not sparse.
-            if (source.Paged is not null)
+            isSparse |= source.Paged is not null && !isNot && Features.SparseBitOperations.IsEnabledAt(context.Level);
+            if (source.Paged is not null && !isSparse)
                 context.CheckMemory(source.Length);
         }
         if (length == 0)
@@ -203,18 +203,25 @@ internal static class BitCommands
             context.Reply.WriteInteger(0);
             return;
         }
+        var code = isNot ? (byte)'n' : (byte)(operation[0] | 0x20);
+        if (isSparse)
+            new SparseBitOperation(context, code, selection).Store(arguments[2], arguments.Slice(3), length);
+        else
+            StorePlain(context, arguments, code, selection, length);
+        context.NotifyString("set"u8, arguments[2]);
+        context.Reply.WriteInteger(length);
+    }
+
+    private static void StorePlain(
+        ShardContext context, ArgumentList arguments, byte operation, BitSelection? selection, int length)
+    {
         var result = selection is null ? context.Scratch(length) : selection.Apply(context, arguments.Slice(3), length);
         if (selection is null)
             result.Clear();
         for (var i = 3; i < arguments.Count && selection is null; i++)
-        {
-            var source = StringValue.OpenWhole(context, arguments[i]).ReadAll();
-            Combine(isNot ? (byte)'n' : (byte)(operation[0] | 0x20), source, result, isFirst: i == 3);
-        }
+            Combine(operation, StringValue.OpenWhole(context, arguments[i]).ReadAll(), result, isFirst: i == 3);
         context.Keys.Budget.Caused.AddBytes(result.Length);
         context.Keys.Put(arguments[2], result, 0);
-        context.NotifyString("set"u8, arguments[2]);
-        context.Reply.WriteInteger(length);
     }
 
     /// <summary>A shorter source has zeros behind its end.</summary>

@@ -13,6 +13,8 @@ internal sealed record BitSelection(string Name, byte FirstMask = 0, byte Others
     private static readonly BitSelection[] s_all =
         [s_one, new("DIFF", OthersMask: 0xFF), new("DIFF1", FirstMask: 0xFF), new("ANDOR")];
 
+    public bool IsOne => ReferenceEquals(this, s_one);
+
     public static BitSelection? Parse(ReadOnlySpan<byte> name, int sources)
     {
         foreach (var each in s_all)
@@ -39,6 +41,23 @@ internal sealed record BitSelection(string Name, byte FirstMask = 0, byte Others
         return result;
     }
 
+    /// <summary>Turns a part of the first source into the result. The union of the others may be shorter.</summary>
+    public void Select(Span<byte> first, ReadOnlySpan<byte> others)
+    {
+        for (var at = 0; at < first.Length; at++)
+            first[at] = (byte)((first[at] ^ FirstMask) & ((at < others.Length ? others[at] : 0) ^ OthersMask));
+    }
+
+    /// <summary>Adds a source to the bits that were set exactly once, and to those that were set at all.</summary>
+    public static void AddOnce(ReadOnlySpan<byte> source, Span<byte> once, Span<byte> seen)
+    {
+        for (var at = 0; at < source.Length; at++)
+        {
+            once[at] = (byte)((once[at] & ~source[at]) | (source[at] & ~seen[at]));
+            seen[at] |= source[at];
+        }
+    }
+
     private static Span<byte> SetOnce(ShardContext context, ArgumentList keys, int length)
     {
         context.CheckMemory(2L * length);
@@ -46,14 +65,7 @@ internal sealed record BitSelection(string Name, byte FirstMask = 0, byte Others
         once.Clear();
         var seen = once[length..];
         for (var i = 0; i < keys.Count; i++)
-        {
-            var source = ValueOf(context, keys[i]);
-            for (var at = 0; at < source.Length; at++)
-            {
-                once[at] = (byte)((once[at] & ~source[at]) | (source[at] & ~seen[at]));
-                seen[at] |= source[at];
-            }
-        }
+            AddOnce(ValueOf(context, keys[i]), once, seen);
         return once[..length];
     }
 
