@@ -112,7 +112,6 @@ public sealed class ChangeStreamTests
     [Theory]
     [InlineData("flushall")]
     [InlineData("flushdb")]
-    [InlineData("swapdb 0 1")]
     [InlineData("del changes:c")]
     [InlineData("rename changes:c other")]
     public void A_resync_follows_whatever_loses_changes(string command)
@@ -126,6 +125,159 @@ public sealed class ChangeStreamTests
     }
 
     [Fact]
+    public void A_swap_leaves_the_stream_and_its_groups_in_their_database()
+    {
+        Define(_definition with { Database = ChangeDefinition.AllDatabases });
+        _shard.Write([.. Enumerable.Repeat("incr k", 100)]);
+        Relay();
+        _shard.Write("xgroup create changes:c g 0", "shardstore.exec 0 2 3 swapdb 0 1 3 swapdb 1 2", "set k 2");
+
+        Assert.Equal(["write k 100", "resync 0-16383", "write k 2"], Brief(Relay())[99..]);
+        Assert.Single(DestinationState.Read(_shard.Leader, _definition, 0, _shard.NowMs).Groups);
+        Assert.Equal([2, 0, 4], _shard.Leader.Outboxes.Destinations.MeasureOtherKeys()![..3]);
+    }
+
+    [Fact]
+    public void A_key_that_a_swap_puts_in_the_place_of_the_stream_is_kept()
+    {
+        Define();
+        Relay();
+        _shard.Write("shardstore.exec 0 2 2 shardstore.select 1 3 set changes:c own", "swapdb 0 1");
+
+        Assert.Equal(("$3\r\nown", 1), (_shard.Read("get changes:c"), _shard.Leader.Store.KeyCount));
+    }
+
+    [Fact]
+    public void Neither_outboxes_nor_streams_count_as_data_also_after_a_restart_or_the_deletion()
+    {
+        Define();
+        string[] writes = [.. Enumerable.Repeat($"set k {new string('x', 1000)}", 200)];
+        _shard.Write(writes[0]);
+        var counted = _shard.Leader.Abandoned.OtherBytes;
+        Action[] steps =
+        [
+            () => _shard.Write(writes), () => Relay(trims: false), () => _shard.Write(writes), () => Relay(),
+            () => _shard.Write("xgroup create changes:c g 0", "xreadgroup group g c streams changes:c >"),
+            () => _shard.Write("xtrim changes:c maxlen 300"),
+            () => Follow(new(2, []) { Retired = [_definition with { Id = 2, RetiredId = 1 }] }),
+            () => _shard.Write(writes),
+        ];
+        foreach (var step in steps)
+        {
+            step();
+            foreach (var replica in (ShardStateMachine[])[_shard.Leader, _shard.Follower])
+            {
+                replica.Abandoned.Measure(int.MaxValue);
+                Assert.InRange(replica.Abandoned.OtherBytes, counted - 10, counted);
+            }
+            Assert.Equal(1001, _shard.Follower.Outboxes.Destinations.MeasureOtherKeys()![0]);
+        }
+        _shard.Write("del changes:c", "xadd changes:c * own stream");
+
+        Assert.InRange(_shard.Leader.Outboxes.Destinations.MeasureOtherKeys()![0], 1_020, 1_200);
+    }
+
+    [Theory]
+    [InlineData(CommandLevel.Release15, true)]
+    [InlineData(CommandLevel.Release16, false)]
+    public void A_burst_is_kept_once_a_stream_of_the_previous_release_has_been_upgraded(int level, bool isDropped)
+    {
+        _definition = _definition with { BacklogBytesMax = 100_000 };
+        Follow(new(1, [_definition]), CommandLevel.Release15);
+        Assert.Equal(isDropped, _shard.Leader.Outboxes.Follows(new(1, [_definition]), s_all, level));
+        Follow(new(1, [_definition]), level);
+        _shard.RestartFollower();
+
+        _shard.Write([.. Enumerable.Repeat($"set k {new string('x', 1000)}", 400)]);
+
+        Assert.Equal(isDropped, Brief(Relay()).Contains("resync 0-16383"));
+    }
+
+    [Fact]
+    public void A_group_that_never_acknowledges_costs_the_others_no_entries_and_is_reported()
+    {
+        Define(_definition with { BytesMax = 100_000, HasValues = false });
+        var (alone, withLazy) = (Fill(), Fill("xgroup create changes:c lazy $"));
+
+        Assert.InRange(withLazy.Length, 0.9 * alone.Length, 1.2 * alone.Length);
+        Assert.InRange(withLazy.Bytes, 0, 300_000);
+        Assert.InRange(withLazy.Groups.Single().Missed, 1_000, 5_000);
+
+        DestinationState Fill(params string[] first)
+        {
+            Array.ForEach(first, line => _shard.Write(line));
+            for (var i = 0; i < 25; i++)
+            {
+                _shard.Write([.. Enumerable.Repeat("incr k", 200)]);
+                Relay();
+                _shard.Write("xreadgroup group lazy c streams changes:c >");
+            }
+            return DestinationState.Read(_shard.Leader, _definition, 0, _shard.NowMs);
+        }
+    }
+
+    [Theory]
+    [InlineData("0", "xtrim changes:c maxlen 0", 5)]
+    [InlineData("$", "xtrim changes:c maxlen 1", 2)]
+    [InlineData("0", null, 5)]
+    [InlineData("$", null, 3)]
+    public void A_group_that_has_never_read_is_reported_if_it_misses_entries(string start, string? trim, int missed)
+    {
+        Define();
+        _shard.Write("incr k", "incr k");
+        Relay();
+        _shard.Write($"xgroup create changes:c g {start}", "incr k", "incr k", "incr k");
+        Relay();
+        if (trim is null)
+            _shard.NowMs += _definition.RetentionMs + 1;
+        else
+            _shard.Write(trim);
+        Relay();
+
+        Assert.Equal(missed, DestinationState.Read(_shard.Leader, _definition, 0, _shard.NowMs).Groups[0].Missed);
+    }
+
+    [Fact]
+    public void The_stream_of_another_definition_continues_after_a_resync()
+    {
+        Define();
+        _shard.Write("set k 1");
+        Relay();
+        Follow(new(2, [_definition with { Id = 2 }]));
+        _shard.Write("set k 2");
+        _sent = 0;
+
+        Assert.Equal(["write k 1", "resync 0-16383", "write k 2"], Brief(Relay()));
+    }
+
+    [Fact]
+    public void A_command_that_changes_nothing_is_no_change()
+    {
+        _shard.Write("xadd x 1-1 f v", "xgroup create x g $", "xgroup createconsumer x g c", "sadd s m", "zadd z 1 m",
+            "hset h f v", "rpush l a", "set k v", "pfadd p a", "setbit b 9 1", "bf.add f a", "json.set j $ [1]",
+            "geoadd o 1 1 m");
+        Define(_definition with { HasValues = false });
+        string[] commands =
+        [
+            "xreadgroup group g c streams x >", "xreadgroup group g c streams x 0", "xautoclaim x g c 0 0",
+            "xclaim x g c 0 1-1", "xack x g 1-1", "xdel x 9-9", "xtrim x maxlen 5", "xgroup createconsumer x g c",
+            "xgroup create x g $", "sadd s m", "srem s o", "spop s 0", "smove s s m", "zadd z 1 m", "zadd z nx 2 m",
+            "zrem z o", "zremrangebyscore z 5 6", "zpopmin z 0", "hsetnx h f w", "hdel h o", "hpersist h fields 1 f",
+            "hgetex h fields 1 f", "lrem l 0 o", "linsert l before o p", "lpop l 0", "ltrim l 0 -1", "setnx k w",
+            "persist k", "getex k", "expire k 5 xx", "pfadd p a", "setbit b 9 1", "bitfield b get u8 0", "bf.add f a",
+            "json.del j $.o", "geoadd o 1 1 m", "rename k k", "lpop none",
+        ];
+
+        Assert.Empty(commands.Where(command =>
+        {
+            _shard.NowMs += 1_000;
+            return Relay().Length < (_shard.Write(command), Relay()).Item2.Length;
+        }).ToArray());
+        _shard.Write("xreadgroup group g new streams x >");
+        Assert.Equal(["write x"], Brief(Relay()));
+    }
+
+    [Fact]
     public void A_flush_of_another_database_loses_nothing_although_that_has_all_keys()
     {
         Define();
@@ -135,9 +287,9 @@ public sealed class ChangeStreamTests
     }
 
     [Fact]
-    public void A_backlog_beyond_its_limit_is_replaced_by_a_resync_and_then_deleted()
+    public void A_backlog_beyond_16_times_its_limit_is_replaced_by_a_resync_and_then_deleted()
     {
-        Define(_definition with { BacklogBytesMax = 2_000 });
+        Define(_definition with { BacklogBytesMax = 125 });
         var before = _shard.Leader.Store.LiveBytes;
         for (var i = 0; i < 25; i++)
             _shard.Write("incr k");
@@ -283,6 +435,13 @@ public sealed class ChangeStreamTests
     {
         _definition = definition ?? _definition;
         Write(into => OutboxCommands.WriteCapture(into, new(1, [_definition]), s_all, recoveries: 0));
+    }
+
+    private void Follow(ChangeCatalog catalog, int level = CommandLevel.Current)
+    {
+        var request = Request(into => OutboxCommands.WriteCapture(into, catalog, s_all, recoveries: 0));
+        request.Level = level;
+        _shard.Write([request]);
     }
 
     /// <summary>Returns all entries of the stream.</summary>

@@ -30,7 +30,8 @@ internal sealed class ChangePlan(SimulatedCluster cluster)
         // Wall clocks jump by more than the default.
         RetentionMs = long.MaxValue,
         Partitions = 1 + (cluster.World.Seed / 3 % 3),
-        BacklogBytesMax = cluster.World.Seed % 8 == 5 ? 600 : 64 << 20,
+        // A burst may be 16 times as large.
+        BacklogBytesMax = cluster.World.Seed % 8 == 5 ? 38 : 64 << 20,
     };
 
     public bool Stopping { get; set; }

@@ -62,6 +62,9 @@ internal static class ChangesCommand
         "max-backlog", s_standard.BacklogBytesMax, ChangeStreamRequest.BacklogBytesLimit,
         "How much each shard keeps while the stream cannot be written. More is replaced by a resync entry.");
 
+    private static readonly Setting<bool> Adopt = SettingKinds.Flag("adopt",
+        "Continue the earlier change stream that the key holds, after a resync entry.");
+
     private static readonly CtlView List = new(
         "list", "Show the change streams and the lag of their consumer groups.", "changes", DrawList);
 
@@ -95,7 +98,7 @@ internal static class ChangesCommand
             name,
         };
         var options = new SettingOptions(
-            command, [Match, Database, Values, Partitions, Retention, MaxSize, MaxBacklog]);
+            command, [Match, Database, Values, Partitions, Retention, MaxSize, MaxBacklog, Adopt]);
         command.SetAction((parsed, stop) =>
         {
             var values = new SettingValues(options.Given(parsed), _ => null, file: null);
@@ -112,6 +115,7 @@ internal static class ChangesCommand
                 RetentionSeconds = values.Get(Retention),
                 BytesMax = (long)values.Get(MaxSize) << 20,
                 BacklogBytesMax = (long)values.Get(MaxBacklog) << 20,
+                Adopt = values.Get(Adopt) ? true : null,
             };
             var path = PathOf(parsed.GetValue(name));
             return ChangeAsync(

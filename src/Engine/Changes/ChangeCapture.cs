@@ -26,11 +26,15 @@ internal sealed class ChangeCapture : IEqualityComparer<int>
 
     public Outboxes Outboxes => _context.Outboxes!;
 
+    /// <summary>Is set while a write changes nothing that a consumer could want to know.</summary>
+    public bool IsPaused { get; set; }
+
     /// <summary>Must be called before a key's record is written or deleted.</summary>
     public void BeforeChange(int database, ReadOnlySpan<byte> key, bool isEviction = false)
     {
+        Outboxes.Destinations.BeforeChange(database, key);
         var slot = HashSlot.Of(key);
-        if (!Outboxes.AnyCaptures(database, slot, key))
+        if (IsPaused || !Outboxes.AnyCaptures(database, slot, key))
             return;
         _notes.Add(new Note(database, slot, _keys.WrittenCount, key.Length) { IsEviction = isEviction });
         key.CopyTo(_keys.GetSpan(key.Length));
@@ -52,6 +56,7 @@ internal sealed class ChangeCapture : IEqualityComparer<int>
     /// <param name="isKept">False if the command was rolled back, and will be repeated.</param>
     public void EndCommand(bool isKept)
     {
+        Outboxes.Destinations.UndoSwaps(_context.Keys);
         if (_notes.Count == 0)
             return;
         foreach (ref readonly var note in isKept ? CollectionsMarshal.AsSpan(_notes) : [])

@@ -10,7 +10,10 @@ namespace ShardStore.Engine;
 /// <code>name key definition reached marks (first-slot last-slot after)* (position chunk)*</code></summary>
 public static class ChangeDestination
 {
-    /// <summary>A batch without changes, which no quota refuses, so that old entries are still trimmed.</summary>
+    /// <summary>A batch with changes. Only a full disk refuses it, because a stream has its own limit.</summary>
+    public const string AppendName = "shardstore.append";
+
+    /// <summary>A batch without changes, which nothing refuses, so that old entries are still trimmed.</summary>
     internal const string TouchName = "shardstore.touch";
 
     internal const string ReadOnlyError =
@@ -25,8 +28,7 @@ public static class ChangeDestination
     [ThreadStatic]
     private static ArrayBufferWriter<byte>? t_entry;
 
-    internal static CommandSpec[] All => Features.ChangeStreams.Gate(
-        Row("shardstore.append", Flags | CommandFlags.DenyOutOfMemory), Row(TouchName, Flags));
+    internal static CommandSpec[] All => Features.ChangeStreams.Gate(Row(AppendName), Row(TouchName));
 
     public static ReadOnlySpan<byte> NameOf(bool hasChanges) =>
         hasChanges ? "shardstore.append"u8 : "shardstore.touch"u8;
@@ -35,8 +37,8 @@ public static class ChangeDestination
     internal static bool IsUnused(StreamValue stream) => stream is { AddedCount: 0, Count: 0, Positions.Exist: false }
         && stream.LastId == StreamId.Zero;
 
-    private static CommandSpec Row(string name, CommandFlags flags) =>
-        new(name, -FirstMark, flags) { Keys = [KeySpec.Key(1, KeyPermissions.Write)], OnShard = Append };
+    private static CommandSpec Row(string name) =>
+        new(name, -FirstMark, Flags) { Keys = [KeySpec.Key(1, KeyPermissions.Write)], OnShard = Append };
 
     private static void Append(ShardContext context, ArgumentList arguments)
     {
@@ -46,8 +48,11 @@ public static class ChangeDestination
         var marks = arguments.Slice(FirstMark, 3 * (int)Token.Integer(arguments[4]));
         var chunks = arguments.Slice(FirstMark + marks.Count);
         var stream = Open(context, arguments[1], definition, out var isChanged);
-        isChanged |= Trim(stream, definition, context.NowMs, chunks.Bytes.Length);
         var (positions, countBefore) = (stream.Positions, stream.AddedCount);
+        if (!positions.BelongTo(definition))
+            Adopt(stream, definition, definition.PartitionOf((int)Token.Integer(marks[0])), context.NowMs);
+        var addedBytes = definition.IsResilient ? NewBytesOf(chunks, marks, positions) : chunks.Bytes.Length;
+        isChanged |= StreamRetention.Trim(stream, definition, context.NowMs, addedBytes);
         for (var i = 0; i < marks.Count; i += 3)
         {
             var (first, last) = ((int)Token.Integer(marks[i]), (int)Token.Integer(marks[i + 1]));
@@ -73,23 +78,26 @@ public static class ChangeDestination
         isNew = IsUnused(stream);
         if (isNew)
             stream.Positions.Start(definition);
-        CommandException.ThrowIf(!stream.Positions.BelongTo(definition), overwritten);
+        CommandException.ThrowIf(
+            definition.IsResilient ? !stream.Positions.Exist : !stream.Positions.BelongTo(definition), overwritten);
         return stream;
     }
 
-    /// <summary>Makes room for a batch without regard to the consumers, so that none can fill the disk.</summary>
-    private static bool Trim(StreamValue stream, ChangeDefinition definition, long nowMs, int addedBytes)
+    /// <summary>Continues the stream of another definition, usually one that was restored from a backup.</summary>
+    private static void Adopt(StreamValue stream, ChangeDefinition definition, int partition, long nowMs)
     {
-        var oldestMs = nowMs - definition.RetentionMs;
-        var count = 0L;
-        if (stream.Count > 0 && (long)stream.FirstId.Ms < oldestMs)
-            stream.Find(new StreamId((ulong)oldestMs, 0), out count);
-        var excess = stream.Collection.PageBytes + addedBytes - (definition.BytesMax / definition.Partitions);
-        var rank = 0L;
-        for (; excess > 0 && rank < stream.Count; rank++)
-            excess -= StreamId.Bytes + stream.Entries[rank].Value.Length;
-        stream.Entries.RemoveRange(0, count = Math.Max(count, rank));
-        return count > 0;
+        stream.Positions.Start(definition);
+        AppendResync(stream, nowMs, definition.FirstSlotOf(partition), definition.FirstSlotOf(partition + 1) - 1);
+    }
+
+    /// <summary>A batch that is repeated needs no room.</summary>
+    private static long NewBytesOf(ArgumentList chunks, ArgumentList marks, StreamPositions positions)
+    {
+        var received = positions.LowestOf((int)Token.Integer(marks[0]), (int)Token.Integer(marks[marks.Count - 2]));
+        var bytes = 0L;
+        for (var i = 0; i < chunks.Count; i += 2)
+            bytes += (ulong)Token.Integer(chunks[i]) > received ? chunks.LengthOf(i + 1) : 0;
+        return bytes;
     }
 
     private static void AppendChunk(StreamValue stream, long nowMs, ulong position, ReadOnlySpan<byte> chunk)

@@ -6,12 +6,14 @@ namespace ShardStore.Engine;
 /// <param name="Name">With escapes for bytes that cannot be shown.</param>
 /// <param name="Lag">The entries from the oldest that it has not read or acknowledged to the end.</param>
 /// <param name="AgeMs">The age of that entry.</param>
-/// <param name="Missed">The entries that were trimmed before it read them, as far as that is known.</param>
+/// <param name="Missed">The entries that were trimmed before it read or acknowledged them, as far as that is known.
+/// </param>
 public sealed record GroupLag(string Name, long Lag, long AgeMs, long Missed);
 
 /// <summary>One partition of a change stream, as its shard has it.</summary>
 public sealed record DestinationState(long Definition, int Partition)
 {
+    /// <summary>Those that are furthest behind are reported.</summary>
     private const int GroupsMax = 100;
 
     /// <summary>The shard accepts the batches of the definition.</summary>
@@ -40,7 +42,7 @@ public sealed record DestinationState(long Definition, int Partition)
         var (context, bytes) = (new ReadContext(keys), keys.Record.StoredBytes);
         var stream = StreamValue.Open(context, key);
         List<GroupLag> groups = [];
-        for (long rank = stream.Groups.Start, end = Math.Min(stream.Groups.End, rank + GroupsMax); rank < end; rank++)
+        for (long rank = stream.Groups.Start, end = stream.Groups.End; rank < end; rank++)
             groups.Add(LagOf(stream, rank, nowMs));
         state = state with
         {
@@ -48,7 +50,7 @@ public sealed record DestinationState(long Definition, int Partition)
             Length = stream.Count,
             Bytes = bytes,
             LastSequence = stream.AddedCount,
-            Groups = groups,
+            Groups = [.. groups.OrderByDescending(group => (group.Missed, group.Lag)).Take(GroupsMax)],
         };
         context.EndCommand();
         return state;
@@ -64,6 +66,6 @@ public sealed record DestinationState(long Definition, int Partition)
         if (group.Pending.Count > 0)
             stream.Find(group.Pending.IdAt(group.Pending.Start), out next);
         var ageMs = next < stream.Count ? Math.Max(0, nowMs - (long)stream.IdAt(next).Ms) : 0;
-        return new GroupLag(name, stream.Count - next, ageMs, missed);
+        return new GroupLag(name, stream.Count - next, ageMs, missed + StreamRetention.CountLost(group));
     }
 }

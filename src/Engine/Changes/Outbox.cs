@@ -22,8 +22,8 @@ public sealed class Outbox
     private const int DeletionsPerTrimMax = 1024;
 
     private readonly byte[] _pattern;
-    private readonly byte[] _encoded;
     private readonly List<(OutboxRecord Record, long BytesBefore)> _chunks = [];
+    private byte[] _encoded;
     private long _addedBytes;
     private byte[]? _open;
     private int _openBytes;
@@ -36,7 +36,7 @@ public sealed class Outbox
         Destination = Encoding.UTF8.GetBytes(definition.DestinationOf(partition));
     }
 
-    public ChangeDefinition Definition { get; }
+    public ChangeDefinition Definition { get; private set; }
     public int Partition { get; }
     public byte[] Destination { get; }
 
@@ -45,6 +45,12 @@ public sealed class Outbox
 
     /// <summary>The size of the changes that have neither been trimmed nor dropped.</summary>
     internal long Bytes => BytesAfter(0);
+
+    /// <summary>The size of its records, including the chunks that wait to be deleted.</summary>
+    internal long StoredBytes => (Marks.Length * (OutboxRecord.KeyBytes + sizeof(ulong) + _encoded.Length))
+        + (_chunks is [var first, ..]
+            ? _addedBytes - first.BytesBefore - ((long)_chunks.Count * (ChunkOverheadBytes - OutboxRecord.KeyBytes))
+            : 0);
 
     /// <summary>In the order of their slots. There are several only after a merge.</summary>
     internal OutboxMark[] Marks
@@ -84,6 +90,8 @@ public sealed class Outbox
         while (end < _chunks.Count && (_chunks[end].BytesBefore - _chunks[first].BytesBefore < bytesMax
             || (end > first && _chunks[end].Record.Position == _chunks[end - 1].Record.Position)))
             end++;
+        Invariant.Check(
+            _chunks.Count == 0 || _chunks[^1].Record.Position <= applied, "an outbox sends only what is applied");
         var reached = end == _chunks.Count ? applied : _chunks[end].Record.Position - 1;
         into.Add(Destination);
         into.Add(Definition.Id);
@@ -123,9 +131,34 @@ public sealed class Outbox
         return false;
     }
 
-    /// <summary>Chunks must be indexed in the order of their positions.</summary>
+    /// <summary>Adds a mark that has been stored. After a merge, the marks may be of different levels.</summary>
+    internal void Index(OutboxMark added, int level)
+    {
+        Invariant.Check(
+            Array.TrueForAll(Marks, mark => mark.LastSlot < added.FirstSlot || mark.FirstSlot > added.LastSlot),
+            "the marks of an outbox do not overlap");
+        Invariant.Check(
+            Definition.PartitionOf(added.FirstSlot) == Partition && Definition.PartitionOf(added.LastSlot) == Partition,
+            "a mark lies within its partition");
+        Marks = [.. Marks.Append(added).OrderBy(mark => mark.FirstSlot)];
+        RaiseLevel(level);
+    }
+
+    /// <summary>Returns true if the marks must be stored again.</summary>
+    internal bool RaiseLevel(int level)
+    {
+        if (level <= Definition.Level)
+            return false;
+        Definition = Definition with { Level = level };
+        _encoded = Definition.Encode();
+        return true;
+    }
+
     internal void Index(OutboxRecord chunk, int bytes)
     {
+        Invariant.Check(
+            _chunks.Count == 0 || _chunks[^1].Record.Position <= chunk.Position,
+            "the chunks of an outbox are in the order of their positions");
         _chunks.Add((chunk, _addedBytes));
         _addedBytes += bytes + ChunkOverheadBytes;
     }
@@ -156,6 +189,7 @@ public sealed class Outbox
         }
         var chunk = new OutboxRecord(
             Definition.Id, Marks[0].FirstSlot, Marks[^1].LastSlot, _lastPosition, entry.TimeMs);
+        Invariant.Check(chunk.Position > HighestFloor, "a new chunk lies above all that was sent or dropped");
         entry.Put(chunk, _open.AsSpan(0, _openBytes));
         Index(chunk, _openBytes);
         DiscardOpen();
@@ -179,6 +213,7 @@ public sealed class Outbox
     /// <summary>The writes may exceed their budget and be rolled back, so the index changes last.</summary>
     internal void Trim(in OutboxEntry entry, ulong sent)
     {
+        Invariant.Check(sent < entry.FirstPosition, "a trim covers only earlier entries");
         var count = Math.Min(IndexAfter(sent), DeletionsPerTrimMax);
         for (var i = 0; i < count; i++)
             entry.Delete(_chunks[i].Record);

@@ -19,11 +19,16 @@ public static class OutboxCommands
         into.Add("shardstore.capture"u8);
         foreach (var number in (ReadOnlySpan<long>)[catalog.Version, range.FirstSlot, range.LastSlot, recoveries])
             into.Add(number);
-        foreach (var definition in catalog.Definitions)
+        foreach (var definition in catalog.WithRetired())
             into.Add(definition.Encode());
     }
 
-    /// <summary>Deletes what the stream has acknowledged, and what has been dropped.</summary>
+    /// <summary>The level for <see cref="WriteCapture"/>. It rises only if outboxes behave differently.</summary>
+    public static int LevelAt(int clusterLevel) => Features.ResilientStreams.IsEnabledAt(clusterLevel)
+        ? Features.ResilientStreams.Level : Features.ChangeStreams.Level;
+
+    /// <summary>Deletes the changes up to a position, and those that have been dropped. If the stream has not received
+    /// them all, it will append a resync.</summary>
     public static void WriteTrim(RespArguments into, Outbox outbox, ulong sent)
     {
         into.Add("shardstore.relayed"u8);
@@ -39,10 +44,10 @@ public static class OutboxCommands
         List<ChangeDefinition> definitions = [];
         for (var i = FirstDefinition; i < arguments.Count; i++)
             definitions.Add(ChangeDefinition.Decode(arguments[i]));
-        // This reads all outboxes again, and cannot be rolled back.
+        // This may delete a whole backlog, and cannot be rolled back.
         if (context.Keys.Budget.IsLimited)
             WorkBudget.Exceed();
-        context.Outboxes!.Follow(new ChangeCatalog(version, definitions), range, recoveries);
+        context.Outboxes!.Follow(new ChangeCatalog(version, definitions), range, recoveries, LevelAt(context.Level));
         context.Reply.WriteOk();
     }
 

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Text;
 using ShardStore.Storage;
 
 namespace ShardStore.Engine;
@@ -12,28 +11,36 @@ public sealed class Outboxes
 
     private readonly IKeyValueStore _store;
 
-    /// <summary>The destinations of all partitions, including those that get no changes from this shard.</summary>
-    private HashSet<(int Database, string Key)> _destinations = [];
-
     internal Outboxes(IKeyValueStore store)
     {
-        _store = store;
+        (_store, Destinations) = (store, new Destinations(store));
         Load();
     }
 
-    /// <summary>The array and its outboxes are replaced whenever a definition is installed or removed.</summary>
+    /// <summary>The array is replaced whenever a definition is installed or removed. A retired definition has
+    /// outboxes too, which stay empty.</summary>
     public Outbox[] All { get; private set; } = [];
+
+    public Destinations Destinations { get; }
 
     internal OutboxEntry Entry { get; set; }
 
-    /// <summary>A destination is neither captured nor evicted.</summary>
-    public bool IsDestination(int database, ReadOnlySpan<byte> key) => key.StartsWith("changes:"u8)
-        && _destinations.Count > 0 && _destinations.Contains((database, Encoding.Latin1.GetString(key)));
-
     /// <summary>Whether <see cref="Follow"/> would change nothing.</summary>
-    public bool Follows(ChangeCatalog catalog, ShardRange range) =>
-        !Array.Exists(All, outbox => catalog.HasDeleted(outbox.Definition.Id))
-        && catalog.Definitions.All(definition => !Uncovered(definition, range).Any());
+    public bool Follows(ChangeCatalog catalog, ShardRange range, int level) =>
+        !Array.Exists(All, outbox => catalog.HasDeleted(outbox.Definition.Id) || outbox.Definition.Level < level)
+        && catalog.WithRetired().All(definition => Covers(definition, range));
+
+    public bool Covers(ChangeDefinition definition, ShardRange range) => !Uncovered(definition, range).Any();
+
+    /// <summary>The size of the outboxes and the streams. All writes must have reached the store.</summary>
+    internal long MeasureBytes(long abandonedBytes)
+    {
+        Destinations.Settle();
+        var bytes = 0L;
+        foreach (var outbox in All)
+            bytes += outbox.StoredBytes;
+        return bytes + Destinations.StoredBytes(abandonedBytes, bytes);
+    }
 
     internal ChangeDefinition? Find(long id) => Array.Find(All, outbox => outbox.Definition.Id == id)?.Definition;
 
@@ -61,35 +68,42 @@ public sealed class Outboxes
                 outbox!.Index(each, record.Value.Length);
                 continue;
             }
-            if (outbox is null && ChangeDefinition.Decode(record.Value[sizeof(ulong)..]) is var definition)
-                all.Add(outbox = new Outbox(definition, definition.PartitionOf(each.FirstSlot)));
             var floor = BinaryPrimitives.ReadUInt64LittleEndian(record.Value);
-            outbox!.Marks = [.. outbox.Marks, new(each.FirstSlot, each.LastSlot, floor)];
+            var definition = ChangeDefinition.Decode(record.Value[sizeof(ulong)..]);
+            Index(all, definition, new(each.FirstSlot, each.LastSlot, floor));
         }
-        All = [.. all];
-        _destinations = [.. all.Select(outbox => outbox.Definition).Distinct().SelectMany(definition => Enumerable
-            .Range(0, definition.Partitions)
-            .Select(i => (definition.DestinationDatabase(), definition.DestinationOf(i))))];
+        Publish(all);
     }
 
     /// <summary>Removes what has been deleted, and starts to capture what is new. A leader may know an old catalog,
-    /// which does not remove a later definition. No write may be pending.</summary>
+    /// which does not remove a later definition. No write may be pending. It updates the index in memory, because
+    /// listing the records would read the hash chain of every chunk that the store has ever held.</summary>
     /// <param name="catalog">As the leader knew it.</param>
     /// <param name="range">The slots of this shard.</param>
     /// <param name="recoveries">Since a forced recovery, a shard may lack a definition that it once had.</param>
-    internal void Follow(ChangeCatalog catalog, ShardRange range, int recoveries)
+    /// <param name="level">That of the command.</param>
+    internal void Follow(ChangeCatalog catalog, ShardRange range, int recoveries, int level)
     {
         CloseChunks();
         StoreFormat();
-        foreach (var outbox in All.Where(outbox => catalog.HasDeleted(outbox.Definition.Id)))
+        List<Outbox> all = [.. All.Where(outbox => !catalog.HasDeleted(outbox.Definition.Id))];
+        foreach (var outbox in All.Except(all))
             outbox.Delete(Entry);
-        foreach (var definition in catalog.Definitions)
+        foreach (var outbox in all)
+        {
+            if (outbox.RaiseLevel(level))
+                outbox.Store(Entry, outbox.Marks);
+        }
+        foreach (var definition in catalog.WithRetired().Select(definition => definition with { Level = level }))
         {
             var floor = recoveries > definition.Recoveries ? Entry.FirstPosition : 0;
-            foreach (var (partition, first, last) in Uncovered(definition, range))
+            foreach (var (partition, first, last) in Uncovered(definition, range).ToArray())
+            {
                 new Outbox(definition, partition).Store(Entry, [new(first, last, floor)]);
+                Index(all, definition, new(first, last, floor));
+            }
         }
-        Load();
+        Publish(all);
     }
 
     internal bool AnyCaptures(int database, int slot, ReadOnlySpan<byte> key)
@@ -97,7 +111,7 @@ public sealed class Outboxes
         foreach (var outbox in All)
         {
             if (outbox.Captures(database, slot, key))
-                return !IsDestination(database, key);
+                return !Destinations.IsAppendedTo(database, key);
         }
         return false;
     }
@@ -131,6 +145,22 @@ public sealed class Outboxes
     {
         StoreFormat();
         Array.ForEach(All, outbox => outbox.OnCleared(Entry));
+        Destinations.BeforeChangeOfAll();
+    }
+
+    private static void Index(List<Outbox> all, ChangeDefinition definition, OutboxMark mark)
+    {
+        var partition = definition.PartitionOf(mark.FirstSlot);
+        var outbox = all.Find(known => known.Definition.Id == definition.Id && known.Partition == partition);
+        if (outbox is null)
+            all.Add(outbox = new Outbox(definition, partition));
+        outbox.Index(mark, definition.Level);
+    }
+
+    private void Publish(List<Outbox> all)
+    {
+        All = [.. all.OrderBy(outbox => (outbox.Definition.Id, outbox.Partition))];
+        Destinations.Define(All.Select(outbox => outbox.Definition).Distinct());
     }
 
     /// <summary>The record is the same in every shard, so a merge may take it from either parent.</summary>
@@ -149,7 +179,7 @@ public sealed class Outboxes
             bytes += outbox.Bytes;
             largest = largest is null || outbox.Bytes > largest.Bytes ? outbox : largest;
         }
-        if (bytes > definition.BacklogBytesMax)
+        if (bytes > definition.BurstBytesMax)
             largest!.Drop(Entry);
     }
 

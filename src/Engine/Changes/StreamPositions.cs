@@ -26,6 +26,8 @@ internal readonly struct StreamPositions(Collection collection)
 
     public void Start(ChangeDefinition definition)
     {
+        if (Exist)
+            Tree.RemoveRange(0, Tree.Count);
         Set(HashSlot.Count - 1, position: 0);
         Tree.Set(OwnerKey, OwnerOf(definition, stackalloc byte[16]));
     }
@@ -63,7 +65,7 @@ internal readonly struct StreamPositions(Collection collection)
 
     private static ReadOnlySpan<byte> OwnerOf(ChangeDefinition definition, Span<byte> into)
     {
-        BinaryPrimitives.WriteInt64LittleEndian(into, definition.Id);
+        BinaryPrimitives.WriteInt64LittleEndian(into, definition.RetiredId != 0 ? definition.RetiredId : definition.Id);
         BinaryPrimitives.WriteInt64LittleEndian(into[sizeof(long)..], definition.CreatedMs);
         return into;
     }

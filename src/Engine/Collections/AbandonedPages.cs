@@ -8,6 +8,7 @@ namespace ShardStore.Engine;
 public sealed class AbandonedPages : IRecordVisitor
 {
     private readonly IKeyValueStore _store;
+    private readonly Outboxes _outboxes;
     private readonly Dictionary<CollectionId, long> _bytesOf = [];
 
     /// <summary>The roots of the subtrees that are missing from <see cref="_bytesOf"/>.</summary>
@@ -17,9 +18,9 @@ public sealed class AbandonedPages : IRecordVisitor
     private readonly List<CollectionId> _unconfirmed = [];
     private bool _isSearched;
 
-    internal AbandonedPages(IKeyValueStore store)
+    internal AbandonedPages(IKeyValueStore store, Outboxes outboxes)
     {
-        _store = store;
+        (_store, _outboxes) = (store, outboxes);
         Reset();
     }
 
@@ -27,8 +28,8 @@ public sealed class AbandonedPages : IRecordVisitor
 
     public long Bytes { get; private set; }
 
-    /// <summary>The size of all other records after the last applied command, or 0 until <see cref="IsMeasured"/>. Any
-    /// thread may read it.</summary>
+    /// <summary>The size of all other records after the last applied command, apart from those of change streams, or 0
+    /// until <see cref="IsMeasured"/>. Any thread may read it.</summary>
     public long OtherBytes { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     /// <summary>Continues the measurement between two entries. It may read from the disk.</summary>
@@ -104,7 +105,8 @@ public sealed class AbandonedPages : IRecordVisitor
             _unmeasured.Remove(id);
         }
         _unconfirmed.Clear();
-        OtherBytes = IsMeasured ? Math.Max(0, _store.LiveBytes - Bytes) : 0;
+        var capturedBytes = _outboxes.MeasureBytes(Bytes);
+        OtherBytes = IsMeasured ? Math.Max(0, _store.LiveBytes - Bytes - capturedBytes) : 0;
     }
 
     private long SizeOf(CollectionId id, long number) =>

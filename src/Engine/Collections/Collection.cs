@@ -88,12 +88,14 @@ internal sealed class Collection
         return Varint.Read(head, ref at);
     }
 
-    public static long DueAtMsOf(ReadOnlySpan<byte> head)
+    public static long DueAtMsOf(ReadOnlySpan<byte> head) => ReadUpToCounters(head, out _);
+
+    public static int TreeCountOf(ReadOnlySpan<byte> head)
     {
-        var at = 0;
-        for (var skipped = Varint.Read(head, ref at) > 0 ? 3 : 0; skipped > 0; skipped--)
+        ReadUpToCounters(head, out var at);
+        for (int skipped = head[at++]; skipped > 0; skipped--)
             Varint.Read(head, ref at);
-        return Varint.Read(head, ref at);
+        return head[at];
     }
 
     public CountedTree Tree(int index)
@@ -176,6 +178,22 @@ internal sealed class Collection
         (Exists, ExpireAtMs) = (isKept, isKept ? ExpireAtMs : 0);
     }
 
+    /// <summary>The same for a command that may have left the content as it was. Redis still counts that as a write,
+    /// but change streams do not.</summary>
+    public void Save(ReadOnlySpan<byte> key, ReadOnlySpan<byte> eventName, bool isChange)
+    {
+        var capture = Writable.Capture;
+        capture?.IsPaused = !isChange && Features.ResilientStreams.IsEnabledAt(Keys.Level);
+        try
+        {
+            Save(key, eventName);
+        }
+        finally
+        {
+            capture?.IsPaused = false;
+        }
+    }
+
     /// <summary>Gives the collection to another key of the same slot, without touching its pages.</summary>
     public void Rename(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, int database)
     {
@@ -213,6 +231,15 @@ internal sealed class Collection
         _pages.Reset();
         _keyRoom.Release();
         _valueRoom.Release();
+    }
+
+    /// <summary>Returns the time at which an element expires next.</summary>
+    private static long ReadUpToCounters(ReadOnlySpan<byte> head, out int at)
+    {
+        at = 0;
+        for (var skipped = Varint.Read(head, ref at) > 0 ? 3 : 0; skipped > 0; skipped--)
+            Varint.Read(head, ref at);
+        return Varint.Read(head, ref at);
     }
 
     private void SetDeadline(ReadOnlySpan<byte> key, long dueAtMs)

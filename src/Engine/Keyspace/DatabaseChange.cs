@@ -20,7 +20,9 @@ internal readonly record struct DatabaseChange(int Database, int Other)
     {
         var hasDeliveries = Deliveries.Follow(keys, this);
         var (outboxes, database) = (keys.Capture?.Outboxes, Database);
-        var hasOtherChanges = outboxes?.All.Any(outbox => !outbox.Definition.Concerns(database)) == true;
+        var hasOtherChanges = outboxes?.All.Any(
+            outbox => outbox.Definition.RetiredId == 0 && !outbox.Definition.Concerns(database)) == true;
+        outboxes?.Destinations.BeforeChangeOfAll();
         if (Other != None)
             Swap(keys);
         else if (!hasDeliveries && !hasOtherChanges && keys.Store.CountOf(Database).Keys == keys.Store.KeyCount)
@@ -40,6 +42,7 @@ internal readonly record struct DatabaseChange(int Database, int Other)
         keys.Recorder?.BeforeEmptying(Other, keys.Version);
         keys.Buffer.Swap(Database, Other, keys.Version);
         keys.Buffer.Watcher?.OnSwapped(Database, Other);
+        keys.Capture?.Outboxes.Destinations.OnSwapped(Database, Other);
         keys.PutSession(LastSwapKey, [], expireAtMs: 0);
     }
 

@@ -24,7 +24,7 @@ public static class EvictCommand
             using var selection = context.Keys.Select(seen.Database);
             var version = context.Keys.VersionOf(arguments[i]);
             if (version == 0 || version != seen.Version || context.Intents?.HolderOf(arguments[i]) is not null
-                || context.Outboxes?.IsDestination(seen.Database, arguments[i]) == true)
+                || context.Outboxes?.Destinations.IsAppendedTo(seen.Database, arguments[i]) == true)
                 continue;
             context.Keys.Capture?.BeforeChange(seen.Database, arguments[i], isEviction: true);
             context.Keys.DeleteLastRead(arguments[i]);

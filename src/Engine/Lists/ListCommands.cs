@@ -142,10 +142,11 @@ internal static class ListCommands
     private static void Trim(ShardContext context, ArgumentList arguments)
     {
         var list = OpenRange(context, arguments, out var kept);
+        var isChange = kept.Count < list.Count;
         list.Elements.RemoveRange(0, kept.Start);
         list.Elements.RemoveRange(kept.Count, list.Count - kept.Count);
         if (list.Exists)
-            list.Save(arguments[1], "ltrim"u8);
+            list.Save(arguments[1], "ltrim"u8, isChange);
         context.Reply.WriteOk();
     }
 }

@@ -42,9 +42,9 @@ public sealed class ShardStateMachine
         Lifecycle = new ShardLifecycle(store, startsClosed);
         Store = store;
         ClockMs = clockMs;
-        Abandoned = new AbandonedPages(store);
         Intents = new ShardIntents(store);
         Outboxes = new Outboxes(store);
+        Abandoned = new AbandonedPages(store, Outboxes);
         _context = new(new Keyspace(store) { Abandoned = Abandoned }, seed, ValueBytesMax)
         {
             Intents = Intents,
@@ -130,8 +130,8 @@ public sealed class ShardStateMachine
         if (kind == ShardEntryKind.Open)
         {
             ClockMs = Math.Max(ClockMs, Lifecycle.Open(index, payload));
-            Abandoned.Reset();
             Outboxes.Load();
+            Abandoned.Reset();
         }
         if (kind == ShardEntryKind.Seal)
             Lifecycle.Seal(index, payload, VersionAt(index));

@@ -151,9 +151,9 @@ internal static class ClaimCommands
         public readonly void End(bool hasOtherChanges)
         {
             _context.Reply.InsertArrayHeader(ReplyStart, Count);
-            hasOtherChanges |= Count == 0 && group.TryNoteAttempt(_context, _arguments[1], _arguments[3]);
-            if (hasOtherChanges || Count + Deleted.Count > 0)
-                group.Stream.Save(_arguments[1]);
+            var (isChanged, isKnown) = (hasOtherChanges || Count + Deleted.Count > 0, false);
+            if ((Count == 0 && group.TryNoteAttempt(_context, _arguments[1], _arguments[3], out isKnown)) || isChanged)
+                group.Stream.SaveRead(_arguments[1], isIdle: isKnown && !isChanged);
         }
     }
 }

@@ -119,10 +119,15 @@ internal struct ConsumerGroup(StreamValue stream, long number)
     }
 
     /// <summary>Records a read or claim that has found nothing. Returns true if the stream must be saved.</summary>
-    public readonly bool TryNoteAttempt(ShardContext context, ReadOnlySpan<byte> key, ReadOnlySpan<byte> name)
+    public readonly bool TryNoteAttempt(
+        ShardContext context, ReadOnlySpan<byte> key, ReadOnlySpan<byte> name, out bool isKnown)
     {
-        if (!Features.ConsumerActivity.IsEnabledAt(context.Level)
-            || context.NowMs - FindConsumer(name)?.SeenMs < AttemptStepMs)
+        isKnown = false;
+        if (!Features.ConsumerActivity.IsEnabledAt(context.Level))
+            return false;
+        var known = FindConsumer(name);
+        isKnown = known is not null;
+        if (context.NowMs - known?.SeenMs < AttemptStepMs)
             return false;
         Touch(context, key, name, isActive: false);
         return true;

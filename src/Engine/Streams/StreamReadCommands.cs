@@ -87,10 +87,12 @@ public static class StreamReadCommands
                 var name = _arguments[_options.GroupAt + 1];
                 if (after == StreamId.Max && first == group.Stream.Count && idle is null)
                 {
-                    if (!_options.IsRetry && group.TryNoteAttempt(shard, Keys[i], name))
-                        group.Stream.Save(Keys[i]);
+                    if (!_options.IsRetry && group.TryNoteAttempt(shard, Keys[i], name, out var isKnown))
+                        group.Stream.SaveRead(Keys[i], isIdle: isKnown);
                     continue;
                 }
+                var isIdle = after != StreamId.Max && group.FindConsumer(name) is { Owned: var owned }
+                    && owned.RankAfter(after) == owned.End;
                 var consumer = group.Touch(shard, Keys[i], name, isActive: after == StreamId.Max);
                 if (after == StreamId.Max && _options.ClaimMs is not null)
                     Claim(Keys[i], group, consumer, idle);
@@ -98,7 +100,7 @@ public static class StreamReadCommands
                     Deliver(group, consumer, first, WriteNew(Keys[i], group.Stream, first));
                 else
                     Redeliver(Keys[i], group, consumer, after);
-                group.Stream.Save(Keys[i]);
+                group.Stream.SaveRead(Keys[i], isIdle);
             }
             End();
         }

@@ -61,11 +61,15 @@ internal struct StreamTrim(bool acceptsPolicy)
             stream.Find(id, out count);
         if (_isApproximate && _limit != 0)
             count = Math.Min(count, _limit ?? DefaultLimit);
-        if (_policy is ReferencePolicy.Delete or ReferencePolicy.Acknowledged)
-            return count == 0 ? 0 : RemoveEach(stream, _policy.Value, count);
+        var checksEach = _policy is ReferencePolicy.Delete or ReferencePolicy.Acknowledged;
         // Blocks are counted from the first entry that the stream ever had.
-        if (_isApproximate && count < stream.Count)
+        if (_isApproximate && !checksEach && count < stream.Count)
             count -= Math.Clamp((stream.AddedCount - stream.Count + count) % StreamValue.BlockEntries, 0, count);
+        if (count > 0 && _policy != ReferencePolicy.Acknowledged && stream.Positions.Exist
+            && Features.ResilientStreams.IsEnabledAt(stream.Collection.Keys.Level))
+            StreamRetention.CountReads(stream);
+        if (checksEach)
+            return count == 0 ? 0 : RemoveEach(stream, _policy!.Value, count);
         stream.Entries.RemoveRange(0, count);
         return count;
     }

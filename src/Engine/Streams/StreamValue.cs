@@ -46,6 +46,10 @@ internal readonly struct StreamValue(Collection collection)
 
     public void Save(ReadOnlySpan<byte> key, ReadOnlySpan<byte> eventName = default) => collection.Save(key, eventName);
 
+    /// <summary>Saves the stream after a consumer has read from it. A read that has only updated the time at which a
+    /// known consumer was seen is no change, or an idle worker would cause endless ones.</summary>
+    public void SaveRead(ReadOnlySpan<byte> key, bool isIdle) => collection.Save(key, [], isChange: !isIdle);
+
     public TreeSection Names(long number) => new(collection, collection.Tree(1), number);
 
     public TreeSection PendingOf(long group) => new(collection, collection.Tree(2), group);

@@ -53,6 +53,8 @@ public sealed class DiskSpaceWatch : IDiskSpace, IDisposable
 
     public bool IsLow => _isLow;
 
+    public long SpareBytes => _isLow ? 0 : Math.Max(0, FreeBytes - _reserveBytes);
+
     public long EntryBytesMax => FreeBytes switch
     {
         < LastBytes => 0,

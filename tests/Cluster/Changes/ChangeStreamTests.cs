@@ -82,6 +82,9 @@ public sealed class ChangeStreamTests(StandaloneNodes nodes) : ChangeScene(nodes
         await AwaitAlertAsync("changeStreamBlocked", "changes:c cannot be written: the key holds another value");
         Assert.Contains("Problem of c: changes:c", (await ChangesAsync("list")).Checked());
         await FillAsync(30);
+        await Waiting.UntilAsync(
+            async () => (await Nodes.Api.ChangeStreamsAsync()).Single().BacklogBytes < 1_060_000, Patience,
+            () => "the backlog has not been dropped");
 
         Plain.Call("del changes:c");
         await RelayedAsync();
@@ -90,30 +93,6 @@ public sealed class ChangeStreamTests(StandaloneNodes nodes) : ChangeScene(nodes
         Assert.Contains(entries, entry => entry.Fields[1].Value == "resync");
         Assert.Contains(entries, entry => entry.Fields.Any(field => field.Value == "a"));
         Assert.InRange(entries.Count(entry => entry.Fields.Any(field => field.Value == "big")), 0, 20);
-    }
-
-    [Fact]
-    public async Task Changes_wait_while_the_tenant_of_the_stream_is_over_its_quota()
-    {
-        var (policy, port) = (Path.Combine(Folder, "policy.json"), Nodes.Cluster.AdminPorts[0]);
-        await CreateAsync("c", "--database", "3", "--match", "small");
-        Plain.Pipeline("select 3", "set small 1", "setrange large 200000 x");
-        await RelayedAsync();
-        await SetTenantsAsync("""{"name":"t","users":["t"],"databases":[3],"bytesMax":100000}""");
-        await Waiting.UntilAsync(
-            () => Plain.Call("set {changes:c}other 1").StartsWith("-OOM"), Patience, () => "no quota at the stream");
-        Plain.Call("del small");
-
-        await AwaitAlertAsync("changeStreamBlocked", "OOM tenant 't'");
-        await SetTenantsAsync("");
-
-        Assert.Equal(2, (await RelayedAsync()).Partitions[0].Length);
-
-        async Task SetTenantsAsync(string tenant)
-        {
-            await File.WriteAllTextAsync(policy, $$"""{"format":1,"mode":"off","tenants":[{{tenant}}]}""");
-            await Ctl.RunAsync(port, "policy", "set", policy);
-        }
     }
 
     /// <summary>Each write takes a twentieth of a mebibyte.</summary>

@@ -59,6 +59,7 @@ public sealed class ChangeDeliveryTests
             connection.Send(["INCR", key], reply => Assert.False(reply!.Value.IsError, $"{reply}"));
             calm.WaitUntil(() => connection.IsIdle);
         }
+        calm.Run(6_000_000);
         cluster.Node(1).Start();
         cluster.Node(2).Start();
         calm.WaitUntil(() => calm.IsAtRest);

@@ -8,7 +8,8 @@ public sealed record CreateChangeStream(ChangeDefinition Definition) : MetaComma
     public override Feature RequiredFeature() => Features.ChangeStreams;
 }
 
-/// <summary>Ends the capture. The streams remain.</summary>
+/// <summary>Ends the capture. The streams remain, and a retired definition stands for them until it is deleted too.
+/// </summary>
 public sealed record DeleteChangeStream(long Id) : MetaCommand
 {
     public override Feature RequiredFeature() => Features.ChangeStreams;
@@ -17,6 +18,8 @@ public sealed record DeleteChangeStream(long Id) : MetaCommand
 /// <summary>What commands do to the <see cref="ChangeCatalog"/>.</summary>
 internal static class ChangeStreamLedger
 {
+    private const int RetiredMax = 64;
+
     /// <summary>A definition that a recovery of the metadata has lost counts as deleted.</summary>
     public static ChangeCatalog CatalogOf(ClusterRecord? cluster) =>
         (cluster?.Changes ?? ChangeCatalog.Empty) is var catalog && catalog.Version < cluster?.NumberFloor
@@ -27,6 +30,11 @@ internal static class ChangeStreamLedger
     {
         if (catalog.Find(wanted.Name) is not { } existing)
         {
+            if (catalog.Retired is { Count: >= RetiredMax } retired)
+            {
+                return $"{retired.Count} deleted change streams still have their keys, such as "
+                    + $"{retired[0].DestinationOf(0)} in database {retired[0].DestinationDatabase()}; delete them";
+            }
             return catalog.Definitions.Count < ChangeDefinition.CountMax ? null
                 : $"the cluster already has {ChangeDefinition.CountMax} change streams, which is the limit; delete one";
         }
@@ -50,7 +58,10 @@ internal static class ChangeStreamLedger
             CreatedMs = change.NowMs,
             Recoveries = cluster.Recoveries,
         };
-        change.Set(cluster with { Changes = new(added.Id, [.. catalog.Definitions, added]) });
+        change.Set(cluster with
+        {
+            Changes = catalog with { Version = added.Id, Definitions = [.. catalog.Definitions, added] },
+        });
         return MetaResult.Success with { Id = added.Id };
     }
 
@@ -58,9 +69,16 @@ internal static class ChangeStreamLedger
     {
         var cluster = change.State.Cluster!;
         var catalog = CatalogOf(cluster);
+        List<ChangeDefinition> retired = [.. (catalog.Retired ?? []).Where(each => each.Id != delete.Id)];
+        if (Features.ResilientStreams.IsEnabledAt(change.State.FinalizedLevel)
+            && catalog.Definitions.FirstOrDefault(each => each.Id == delete.Id) is { } deleted)
+            retired.Add(deleted with { Id = catalog.Version + 1, RetiredId = deleted.Id });
         change.Set(cluster with
         {
-            Changes = new(catalog.Version + 1, [.. catalog.Definitions.Where(each => each.Id != delete.Id)]),
+            Changes = new(catalog.Version + 1, [.. catalog.Definitions.Where(each => each.Id != delete.Id)])
+            {
+                Retired = retired.Count > 0 ? retired : null,
+            },
         });
         return MetaResult.Success;
     }

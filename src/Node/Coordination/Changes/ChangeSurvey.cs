@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json.Serialization;
 using ShardStore.Engine;
+using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Replication;
@@ -39,8 +40,8 @@ public sealed record ChangeStreamState(
     }
 }
 
-/// <summary>Asks all nodes about the change streams. The controller does so regularly, for its metrics and alerts.
-/// Owned by the first loop.</summary>
+/// <summary>Asks all nodes about the change streams. The controller does so regularly, for its metrics and alerts,
+/// and to forget the deleted streams whose keys are gone. Owned by the first loop.</summary>
 internal sealed class ChangeSurvey
 {
     private const long PeriodMicros = 2_000_000;
@@ -67,14 +68,19 @@ internal sealed class ChangeSurvey
     {
         if (nowMicros < _nextMicros)
             return;
-        if (!_access.Meta.IsLeader || _access.Meta.State.Cluster?.Changes is not { Definitions.Count: > 0 } catalog)
+        if (!_access.Meta.IsLeader || _access.Meta.State.Cluster?.Changes is not { } catalog
+            || catalog is { Definitions: [], Retired: null })
         {
             Latest = [];
             return;
         }
         _nextMicros = long.MaxValue;
-        Ask([.. catalog.Definitions],
-            states => (Latest, _nextMicros) = (states, _hosts.First.NowMicros + PeriodMicros));
+        Ask([.. catalog.WithRetired()], states =>
+        {
+            (Latest, _nextMicros) = (states[..catalog.Definitions.Count], _hosts.First.NowMicros + PeriodMicros);
+            foreach (var retired in states[catalog.Definitions.Count..].Where(state => state.Partitions.All(IsGone)))
+                _access.Meta.Propose(new DeleteChangeStream(retired.Definition.Id), static _ => { });
+        });
     }
 
     /// <summary>The definitions need not be in the catalog.</summary>
@@ -93,6 +99,10 @@ internal sealed class ChangeSurvey
                         .MaxBy(state => state.LastSequence))])));
         }, TimeoutSeconds);
     }
+
+    /// <summary>A shard that has not installed the retired definition yet may still create the key again.</summary>
+    private static bool IsGone(DestinationState? key) =>
+        key is { IsDefined: true } and ({ Bytes: 0 } or { IsOccupied: true });
 
     private void Report(ChangeDefinition[] definitions, Action<Answer<ChangeReport>> done)
     {

@@ -11,7 +11,7 @@ internal sealed class LoopRelays
     private readonly MetaLink _meta;
     private readonly Forwarder _forwarder;
     private readonly Dictionary<ReplicaGroup, ShardRelay> _relays = [];
-    private long _catalogVersion;
+    private (long Version, int Level) _followed;
 
     public LoopRelays(MetaLink meta, Forwarder forwarder)
     {
@@ -40,8 +40,8 @@ internal sealed class LoopRelays
         if (version == 0 || !_meta.Record.IsCurrent || !_meta.Host.Clock.IsSettled)
             return;
         // Groups that are asleep are ticked only now and then, and an operator waits for a new definition.
-        var groups = version == _catalogVersion ? _meta.Host.TickedGroups : _meta.Host.Groups;
-        _catalogVersion = version;
+        var groups = (version, _meta.Record.Level) == _followed ? _meta.Host.TickedGroups : _meta.Host.Groups;
+        _followed = (version, _meta.Record.Level);
         for (var i = 0; i < groups.Count; i++)
             Of(groups[i])?.Continue();
     }

@@ -29,6 +29,9 @@ internal sealed class OutboxSender(
     /// <summary>A failure that ends sooner is that of a failover, or of a definition that is being installed.</summary>
     private const long ProblemMicros = 2_000_000;
 
+    /// <summary>A batch for a shard without a leader is held and repeated for a long time before it fails.</summary>
+    private const long UnansweredMicros = 5_000_000;
+
     /// <summary>Changes that are younger are still in memory.</summary>
     private const long RecentMs = 1_000;
 
@@ -37,6 +40,7 @@ internal sealed class OutboxSender(
     private (long SinceMicros, string Error)? _failure;
     private long _retryMicros;
     private long _touchMicros;
+    private long _sentMicros;
     private bool _hasFailed;
 
     public Outbox Outbox => outbox;
@@ -46,6 +50,12 @@ internal sealed class OutboxSender(
 
     /// <summary>The stream exists, and has announced all that was dropped.</summary>
     public bool IsConnected => Sent > 0 && Sent >= outbox.HighestFloor;
+
+    /// <summary>The stream cannot be written, as opposed to being slower than the writers for a while.</summary>
+    public bool IsBlocked =>
+        _failure is not null || (_batch is not null && host.NowMicros - _sentMicros > UnansweredMicros);
+
+    public long WaitingBytes => outbox.BytesAfter(Sent);
 
     public string? Problem => _failure is { } failure && host.NowMicros - failure.SinceMicros > ProblemMicros
         ? $"{outbox.Definition.DestinationOf(outbox.Partition)} cannot be written: {failure.Error}" : null;
@@ -60,12 +70,12 @@ internal sealed class OutboxSender(
         var oldestMs = outbox.OldestMsAfter(Sent);
         if (oldestMs is null && IsConnected && host.NowMicros < _touchMicros && _failure is null)
             return;
-        // An empty batch is a cheaper way to find out whether a problem lasts, and trims a stream that is over quota.
+        // An empty batch is a cheaper way to find out whether a problem lasts, and trims a stream on a full disk.
         var hasChanges = oldestMs is not null && !_hasFailed;
         var (request, applied) = (new ClientRequest(this), machine.VersionAt(group.Raft.AppliedIndex.Value + 1) - 1);
         request.Prepare(protocol: 2);
         request.Arguments.Add(ChangeDestination.NameOf(hasChanges));
-        _batch = (Reached: 0, hasChanges, IsPartial: false);
+        (_batch, _sentMicros) = ((Reached: 0, hasChanges, IsPartial: false), host.NowMicros);
         if (hasChanges && !machine.Store.IsInMemory && machine.ClockMs - oldestMs > RecentMs)
         {
             group.Applier.RunInBackground(Read, failure => Send(request, failure));

@@ -17,6 +17,12 @@ internal sealed class ShardRelay
     /// <summary>A trim takes a log entry of its own, so each one covers many batches.</summary>
     private const long TrimPauseMicros = 250_000;
 
+    /// <summary>The backlogs of many shards then approach the reserve of the disk, but do not reach it.</summary>
+    private const int SpareDiskShares = 8;
+
+    /// <summary>Dropping less would free nothing that matters.</summary>
+    private const long KeptBytesMin = 1 << 20;
+
     private readonly MetaLink _meta;
     private readonly Forwarder _forwarder;
     private readonly ReplicaGroup _group;
@@ -25,7 +31,7 @@ internal sealed class ShardRelay
     private readonly Action _step;
     private Outbox[] _outboxes = [];
     private OutboxSender[] _senders = [];
-    private long _followedVersion;
+    private (long Version, int Level) _followed;
     private LogIndex _proposed;
     private long _nextTrimMicros;
     private bool _isScheduled;
@@ -60,12 +66,12 @@ internal sealed class ShardRelay
     {
         RenewSenders();
         var nowMs = _machine.TimeAt(Host.Clock.WallMs);
-        return _senders.GroupBy(sender => sender.Outbox.Definition).Select(senders => new ShardBacklog(senders.Key.Id)
+        return _senders.GroupBy(sender => sender.Outbox.Definition.Id).Select(senders => new ShardBacklog(senders.Key)
         {
             Range = Range,
             IsConnected = senders.All(sender => sender.IsConnected)
-                && _machine.Outboxes.Follows(new ChangeCatalog(0, [senders.Key]), Range),
-            Bytes = senders.Sum(sender => sender.Outbox.BytesAfter(sender.Sent)),
+                && _machine.Outboxes.Covers(senders.First().Outbox.Definition, Range),
+            Bytes = senders.Sum(sender => sender.WaitingBytes),
             DelayMs = Math.Max(0, nowMs - (senders.Min(sender => sender.Outbox.OldestMsAfter(sender.Sent)) ?? nowMs)),
             Problem = senders.Select(sender => sender.Problem).FirstOrDefault(problem => problem is not null),
         });
@@ -78,9 +84,10 @@ internal sealed class ShardRelay
             return;
         RenewSenders();
         var record = _meta.Record;
-        if (_followedVersion != record.Changes.Version && _machine.Outboxes.Follows(record.Changes, Range))
-            _followedVersion = record.Changes.Version;
-        if (CanPropose && _followedVersion != record.Changes.Version)
+        var wanted = (record.Changes.Version, Level: OutboxCommands.LevelAt(record.Level));
+        if (_followed != wanted && _machine.Outboxes.Follows(record.Changes, Range, wanted.Level))
+            _followed = wanted;
+        if (CanPropose && _followed != wanted)
             Propose([NewRequest(into => OutboxCommands.WriteCapture(into, record.Changes, Range, record.Recoveries))]);
         else if (CanPropose && Host.NowMicros >= _nextTrimMicros)
             Trim();
@@ -97,20 +104,37 @@ internal sealed class ShardRelay
         if (_outboxes == _machine.Outboxes.All)
             return;
         _outboxes = _machine.Outboxes.All;
-        _senders = Array.ConvertAll(_outboxes, outbox => new OutboxSender(Host, _forwarder, _group, outbox, Continue));
-        _followedVersion = 0;
+        _senders = [.. _outboxes.Where(outbox => outbox.Definition.RetiredId == 0)
+            .Select(outbox => new OutboxSender(Host, _forwarder, _group, outbox, Continue))];
+        _followed = default;
     }
 
     private void Trim()
     {
         _nextTrimMicros = Host.NowMicros + TrimPauseMicros;
-        List<ClientRequest> trims = [.. _senders.Where(sender => sender.Outbox.NeedsTrim(sender.Sent))
-            .Select(sender => NewRequest(into => OutboxCommands.WriteTrim(into, sender.Outbox, sender.Sent)))];
+        var applied = _machine.VersionAt(_group.Raft.AppliedIndex.Value + 1) - 1;
+        var dropped = _senders.GroupBy(sender => sender.Outbox.Definition.Id).Select(FindOverflowing).ToHashSet();
+        List<ClientRequest> trims = [.. _senders
+            .Select(sender => (sender.Outbox, End: dropped.Contains(sender) ? applied : sender.Sent))
+            .Where(trim => trim.Outbox.NeedsTrim(trim.End))
+            .Select(trim => NewRequest(into => OutboxCommands.WriteTrim(into, trim.Outbox, trim.End)))];
         if (trims.Count == 0)
             return;
         Propose(trims);
         if (Array.Exists(_senders, static sender => sender.Outbox.NeedsSeveralTrims(sender.Sent)))
             _nextTrimMicros = 0;
+    }
+
+    /// <summary>Returns the partition of a stream that must give up its changes, because too many wait for a stream
+    /// that cannot be written, or because they would fill the disk and stop the writers.</summary>
+    private OutboxSender? FindOverflowing(IEnumerable<OutboxSender> senders)
+    {
+        var spareBytes = Host.Admission.DiskRefusalOf(_group) is null ? Host.Space.SpareBytes : 0;
+        if (senders.Sum(sender => sender.WaitingBytes) > Math.Max(KeptBytesMin, spareBytes / SpareDiskShares))
+            return senders.MaxBy(sender => sender.WaitingBytes);
+        var blocked = senders.Where(sender => sender.IsBlocked).ToArray();
+        return blocked.Sum(sender => sender.WaitingBytes) > senders.First().Outbox.Definition.BacklogBytesMax
+            ? blocked.MaxBy(sender => sender.WaitingBytes) : null;
     }
 
     private ClientRequest NewRequest(Action<RespArguments> write)
@@ -119,7 +143,8 @@ internal sealed class ShardRelay
         request.Prepare(protocol: 2);
         write(request.Arguments);
         request.Spec = ShardCommands.Table.Find(request.Arguments[0])!;
-        (request.IsWrite, request.Level, request.ShardId) = (true, Features.ChangeStreams.Level, Range.Id);
+        (request.IsWrite, request.ShardId) = (true, Range.Id);
+        request.Level = OutboxCommands.LevelAt(_meta.Record.Level);
         return request;
     }
 

@@ -35,6 +35,9 @@ internal sealed class ShardSweep(ReplicaHost host, ReplicaGroup group, EvictionC
 
     private double MeanKeyBytes => (double)Store.LiveBytes / Math.Max(1, Store.KeyCount);
 
+    /// <summary>Without the change streams, which are never evicted.</summary>
+    private double MeanCountedBytes => (double)group.Counted.LiveBytes / Math.Max(1, Store.KeyCount);
+
     private bool CanPropose => !group.Stopped && !group.IsBroken && group.IsReadyLeader && group.IsServing
         && !group.Raft.IsTransferring && !group.Applier.IsBusy
         && (group.Raft.Term != _proposed.Term || group.Raft.AppliedIndex >= _proposed.Index);
@@ -123,7 +126,7 @@ internal sealed class ShardSweep(ReplicaHost host, ReplicaGroup group, EvictionC
         if (isKey && (policy.Order == EvictionOrder.None || (policy.IsVolatile && expireAtMs == 0)))
             return false;
         _creditBytes -= key.Length + valueBytes;
-        if (!isKey || group.Shard!.Commands.Outboxes.IsDestination(space.Database, key))
+        if (!isKey || group.Shard!.Commands.Outboxes.Destinations.Contains(space.Database, key))
             return false;
         var use = coordinator.Accesses.Find(space.Database, key);
         _ratings.Add(ColdnessScale.Rate(policy.Order, use, (long)(_now.Version - version), expireAtMs - _now.Ms));
@@ -158,6 +161,6 @@ internal sealed class ShardSweep(ReplicaHost host, ReplicaGroup group, EvictionC
         batch.Requests.Add(_request);
         ShardStateMachine.Encode(batch.Requests, _now.Ms, payload);
         if (group.Propose(payload.WrittenSpan.ToArray(), batch, out var index) == ProposeResult.Ok)
-            (_proposed, _proposedKeyBytes) = ((index, group.Raft.Term), MeanKeyBytes);
+            (_proposed, _proposedKeyBytes) = ((index, group.Raft.Term), MeanCountedBytes);
     }
 }

@@ -13,7 +13,7 @@ internal sealed class StorageQuotas
 {
     private readonly ReplicaHost _host;
     private readonly TenantExchange _exchange;
-    private volatile Dictionary<int, IKeyValueStore> _led = [];
+    private volatile Dictionary<int, Destinations> _led = [];
     private (TenantDirectory? Directory, long? TotalsMicros) _applied;
     private long _nextMicros;
 
@@ -27,7 +27,7 @@ internal sealed class StorageQuotas
     {
         var loops = hosts.All.Select(host => new StorageQuotas(host, exchange)).ToArray();
         exchange.BytesByDatabase = shard =>
-            loops[hosts.Of((ulong)shard).Options.Loop]._led.GetValueOrDefault(shard)?.MeasureDatabases();
+            loops[hosts.Of((ulong)shard).Options.Loop]._led.GetValueOrDefault(shard)?.MeasureOtherKeys();
     }
 
     /// <summary>Also recognizes the error of a transaction that a full quota has aborted.</summary>
@@ -44,7 +44,7 @@ internal sealed class StorageQuotas
         // A new leader that is still applying its log would report too little.
         _led = _host.Groups
             .Where(group => directory.HasTenants && group is { Shard: not null, IsReadyLeader: true, IsServing: true })
-            .ToDictionary(group => (int)group.Id, group => group.Machine.Store);
+            .ToDictionary(group => (int)group.Id, group => group.Shard!.Commands.Outboxes.Destinations);
     }
 
     private void UpdateQuotas(TenantDirectory directory)

@@ -49,7 +49,7 @@ internal static class Runbook
             "Fix the problem that the alert names. The node tries again at least once a minute.",
             "To resume a stopped backup, run `ctl backup start --to REPOSITORY`. To end it, remove the setting."),
         Entry("changeStreamBlocked", "A change stream cannot be written",
-            "Changes wait in their shards, because the stream's key holds another value, its database is full, or its "
+            "Changes wait in their shards, because the stream's key holds another value, its disk is full, or its "
             + "shard is unavailable. A shard whose backlog exceeds the limit replaces it by a `resync` entry.",
             "Run `ctl changes list`, and fix the problem that it reports. The stream then catches up by itself.",
             "If there is no problem but the delay grows, create the stream again with more `--partitions`."),

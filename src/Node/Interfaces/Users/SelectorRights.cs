@@ -59,6 +59,22 @@ internal sealed class SelectorRights
         return false;
     }
 
+    /// <summary>Whether one rule allows reading every key that matches a pattern. It must be the same pattern, or a
+    /// plain prefix of it that is followed by a star.</summary>
+    public bool MayReadAll(string match)
+    {
+        Span<byte> wanted = stackalloc byte[Glob.PatternBytesMax];
+        wanted = wanted[..(Encoding.UTF8.TryGetBytes(match, wanted, out var length) ? length : 0)];
+        foreach (var (pattern, permissions) in _keys)
+        {
+            if ((permissions & KeyPermissions.Read) != 0 && (wanted.SequenceEqual(pattern)
+                || (pattern.AsSpan() is [.. var prefix, (byte)'*'] && !prefix.ContainsAny("*?[\\"u8)
+                    && wanted.StartsWith(prefix))))
+                return true;
+        }
+        return HasAllKeys;
+    }
+
     /// <summary>A subscription by pattern needs the very pattern among the rules: another one could match more.
     /// </summary>
     public bool MayListen(ReadOnlySpan<byte> name, bool isPattern)

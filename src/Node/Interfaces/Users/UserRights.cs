@@ -50,6 +50,24 @@ public sealed class UserRights
         };
     }
 
+    /// <summary>A change stream contains the names and values of other keys, so a user who may not read all of them may
+    /// neither read nor change it.</summary>
+    public Refusal Check(CommandSpec spec, ArgumentList arguments, int database, ChangeCatalog changes)
+    {
+        var refusal = Check(spec, arguments, DatabaseSet.Of(database));
+        var inner = arguments;
+        if (!refusal.IsNone || changes is { Definitions: [], Retired: null } || spec.Has(CommandFlags.PubSub)
+            || _table.Unwrap(spec, ref inner) is not { } called)
+            return refusal;
+        foreach (var (i, keys) in called.KeysOf(inner))
+        {
+            if (keys.Needs != KeyPermissions.Any && inner[i].StartsWith("changes:"u8)
+                && (Hides(changes.Definitions, inner[i]) || Hides(changes.Retired ?? [], inner[i])))
+                return new Refusal(RefusalKind.Key, i + arguments.Count - inner.Count);
+        }
+        return Refusal.None;
+    }
+
     public bool HasAllKeysIn(DatabaseSet databases)
     {
         foreach (var selector in _selectors)
@@ -88,6 +106,30 @@ public sealed class UserRights
         foreach (var selector in _selectors)
         {
             if (selector.MayListen(name, isPattern))
+                return true;
+        }
+        return false;
+    }
+
+    /// <summary>It is enough that the user may use the stream's database, whichever one is selected, because a
+    /// transaction could swap the stream into another.</summary>
+    private bool Hides(IReadOnlyList<ChangeDefinition> streams, ReadOnlySpan<byte> key)
+    {
+        for (var i = 0; i < streams.Count; i++)
+        {
+            var stream = streams[i];
+            if (!stream.IsDestination(key))
+                continue;
+            var home = DatabaseSet.Of(stream.DestinationDatabase());
+            var captured = stream.Database == ChangeDefinition.AllDatabases ? DatabaseSet.All : home;
+            var (reaches, mayRead) = (false, false);
+            foreach (var selector in _selectors)
+            {
+                reaches |= selector.Databases.Covers(home)
+                    && (selector.HasAllKeys || selector.MayUse(key, KeyPermissions.Any));
+                mayRead |= selector.Databases.Covers(captured) && selector.MayReadAll(stream.Match);
+            }
+            if (!mayRead && reaches)
                 return true;
         }
         return false;

@@ -8,6 +8,9 @@ public interface IDiskSpace
     /// <summary>Less is free than the reserve: new writes are refused, everything else goes on.</summary>
     bool IsLow { get; }
 
+    /// <summary>What can be written before new writes are refused.</summary>
+    long SpareBytes => IsLow ? 0 : long.MaxValue;
+
     /// <summary>Entries that come to more wait for room before they reach the log. Where hardly anything is left only
     /// small ones go on, deletes and a new leader's first among them; where nothing is, none. Unit: bytes.</summary>
     long EntryBytesMax { get; }

@@ -40,14 +40,19 @@ public sealed class WriteAdmission(IDiskSpace space, MemoryLimit memory, IClock 
 
     /// <summary>Writers that are faster than eviction are slowed down instead of being refused. Without
     /// eviction, a write waits only for the deletions that this node's followers may not have applied yet.</summary>
-    public bool WaitsForEviction(ClientRequest request) => memory.IsReached && !HasWaited(request) && (memory.CanEvict
-        ? request.Script is not null || NeedsRoom(request)
-        : memory.HasUnappliedFrom(request.SubmittedMicros + ArrivalSkewMicros) && NeedsRoom(request));
+    public bool WaitsForEviction(ClientRequest request, ReplicaGroup group) =>
+        memory.IsReached && !HasWaited(request) && !GrowsOnlyChangeStream(request, group) && (memory.CanEvict
+            ? request.Script is not null || NeedsRoom(request)
+            : memory.HasUnappliedFrom(request.SubmittedMicros + ArrivalSkewMicros) && NeedsRoom(request));
 
     /// <summary>Null when the write may be proposed by <paramref name="group"/>, which leads here.</summary>
-    public string? RefusalOf(ClientRequest request, ReplicaGroup group) =>
-        (IsOutOfMemory(request) ? MemoryLimit.Refusal : DiskRefusalOf(group)) is { } refusal
-        && NeedsRoom(request) ? refusal : QuotaRefusalOf(request);
+    public string? RefusalOf(ClientRequest request, ReplicaGroup group)
+    {
+        var isOutOfMemory = IsOutOfMemory(request) && !GrowsOnlyChangeStream(request, group);
+        if ((isOutOfMemory ? MemoryLimit.Refusal : DiskRefusalOf(group)) is { } refusal && NeedsRoom(request))
+            return refusal;
+        return QuotaRefusalOf(request) is { } full && !GrowsOnlyChangeStream(request, group) ? full : null;
+    }
 
     public string? DiskRefusalOf(ReplicaGroup group)
     {
@@ -59,6 +64,20 @@ public sealed class WriteAdmission(IDiskSpace space, MemoryLimit memory, IClock 
     private static bool NeedsRoom(ClientRequest request) =>
         request.IsWrite && !request.Forwarding.MayHaveRun
         && ShardCommands.MayGrow(request.Spec, request.Arguments.List);
+
+    /// <summary>Change streams count toward neither maxmemory nor a quota, so that a full cluster can be exported.
+    /// </summary>
+    private static bool GrowsOnlyChangeStream(ClientRequest request, ReplicaGroup group)
+    {
+        var arguments = request.Arguments.List;
+        return ShardCommands.Table.Unwrap(request.Spec, ref arguments)?.Name switch
+        {
+            ChangeDestination.AppendName => true,
+            "xgroup|create" or "xgroup|createconsumer" =>
+                group.Shard!.Commands.Outboxes.Destinations.HasRoomIn(request.Database, arguments[2]),
+            _ => false,
+        };
+    }
 
     private string? QuotaRefusalOf(ClientRequest request) => request.IsWrite && !request.Forwarding.MayHaveRun
         ? Quotas.RefusalOf(request) : null;

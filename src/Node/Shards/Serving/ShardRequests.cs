@@ -82,7 +82,7 @@ internal sealed class ShardRequests
             // An earlier read in the log will see writes that are not committed yet, so this one would go back in time.
             return queue.Started > 0 ? WaitReason.Predecessors : _reads.Start(queue, request);
         }
-        if (_loop.Admission.WaitsForEviction(request))
+        if (_loop.Admission.WaitsForEviction(request, Group))
             return WaitReason.Eviction;
         if (_loop.Admission.RefusalOf(request, Group) is not { } refusal)
             return Group.Throttle is null ? _proposals.Start(queue, request) : StartThrottled(queue, request);

@@ -42,7 +42,7 @@ public sealed record ChangePartitionView(string Key)
 /// <param name="Name">The consumer group.</param>
 /// <param name="Lag">The entries from the oldest that it has not read or acknowledged to the end.</param>
 /// <param name="LagSeconds">The age of that entry.</param>
-/// <param name="Missed">The entries that were trimmed before it read them.</param>
+/// <param name="Missed">The entries that were trimmed before it read or acknowledged them.</param>
 /// <param name="LimitShare">How much of the retention or the size its lag takes. At 1, entries are trimmed.</param>
 public sealed record ChangeGroupView(string Name, long Lag, double LagSeconds, long Missed, double LimitShare);
 
@@ -65,4 +65,7 @@ public sealed record ChangeStreamRequest
     public long? RetentionSeconds { get; init; }
     public long? BytesMax { get; init; }
     public long? BacklogBytesMax { get; init; }
+
+    /// <summary>Continues the streams that a restore or a deleted definition has left in the keys.</summary>
+    public bool? Adopt { get; init; }
 }

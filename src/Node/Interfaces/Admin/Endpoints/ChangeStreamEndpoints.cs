@@ -40,7 +40,9 @@ internal sealed class ChangeStreamEndpoints(AdminContext context)
         reading.RequireLevel(Features.ChangeStreams.Level, "A change stream");
         if (ChangeStreamLedger.Refuse(reading.View.Changes, wanted) is { } refusal)
             throw AdminProblem.Refused(refusal);
-        if (reading.View.Changes.Find(wanted.Name) is null)
+        if (request.Adopt == true)
+            reading.RequireLevel(Features.ResilientStreams.Level, "Adopting a stream");
+        else if (reading.View.Changes.Find(wanted.Name) is null)
             await RequireFreeKeysAsync(wanted, stop);
         reading = await context.ChangeAsync(
             new CreateChangeStream(wanted), (result, view) => view.Changes.Version >= result.Id, stop);
@@ -111,7 +113,8 @@ internal sealed class ChangeStreamEndpoints(AdminContext context)
             && (await context.ReadAsync(stop)).View.Changes.Find(wanted.Name) is null)
         {
             throw AdminProblem.Refused($"the key {wanted.DestinationOf(occupied.Partition)} already exists in database "
-                + $"{wanted.DestinationDatabase()}; delete or rename it, or choose another name");
+                + $"{wanted.DestinationDatabase()}; delete or rename it, choose another name, or adopt it if it is "
+                + "an earlier change stream");
         }
     }
 

@@ -9,6 +9,7 @@ internal static class ChangeStreamViews
 {
     private const double DelaySecondsMax = 10;
     private const double LimitShareMax = 0.5;
+    private const int NamedGroupsMax = 3;
 
     public static ChangeStreamView Of(ChangeStreamState state)
     {
@@ -49,10 +50,13 @@ internal static class ChangeStreamViews
                     + (stream.Problem is null ? $" for {Phrases.Duration(stream.DelaySeconds)}"
                         : $": {stream.Problem}"));
             }
-            behind.AddRange(stream.Groups.Where(group => group.LimitShare >= LimitShareMax).Take(3).Select(group =>
+            var lagging = stream.Groups.Where(group => group.LimitShare >= LimitShareMax).ToArray();
+            behind.AddRange(lagging.Take(NamedGroupsMax).Select(group =>
                 $"the group {group.Name} of the stream {stream.Name} is {group.Lag} entries behind, "
                 + (group.Missed > 0 ? $"and has missed {group.Missed}"
                     : $"which is {Words.Percent(group.LimitShare)} of what the stream keeps")));
+            if (lagging.Length > NamedGroupsMax)
+                behind.Add($"'ctl changes list' shows {lagging.Length - NamedGroupsMax} more of its groups");
         }
         if (blocked.Count > 0)
             yield return New("changeStreamBlocked", "error", blocked);

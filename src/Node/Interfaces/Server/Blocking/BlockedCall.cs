@@ -1,7 +1,6 @@
 using System.Text;
 using ShardStore.Engine;
 using ShardStore.Node.Coordination.Forwarding;
-using ShardStore.Node.Interfaces.Users;
 using ShardStore.Node.Shards.Requests;
 using ShardStore.Node.Shards.Routing;
 using ShardStore.Resp;
@@ -300,7 +299,7 @@ internal sealed class BlockedCall : IRequestOwner
         var isMarked = _plan.GroupAt > 0 && Features.ConsumerActivity.IsEnabledAt(_session.Server.Cluster.Map.Level);
         PrepareAttempt(isMarked ? AttemptArguments.AsGroupRetry(_arguments.List, _plan) : _arguments, isLast);
         // The user may have lost a permission during the wait.
-        if (_session.Account?.Rights.Check(_request.Spec, _arguments.List, DatabaseSet.Of(Database))
+        if (_session.Account?.Rights.Check(_request.Spec, _arguments.List, Database, _session.Server.Cluster.Map.Changes)
             is { IsNone: false } refusal)
             _attempt.Fail(refusal.Tell(_request.Spec));
         else

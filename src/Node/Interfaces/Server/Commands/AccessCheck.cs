@@ -12,7 +12,10 @@ internal static class AccessCheck
     public static string? Refuse(ConnectionSession session, CommandSpec spec, ArgumentList arguments)
     {
         var database = session.Transaction.SelectedDatabase ?? session.Database;
-        var refusal = Check(session.Account!.Rights, spec, arguments, database, session.Transaction.IsOpen);
+        var (rights, changes) = (session.Account!.Rights, session.Server.Cluster.Map.Changes);
+        var refusal = session.Transaction.IsOpen
+            ? CheckNested(rights, spec, arguments, database, changes)
+            : rights.Check(spec, arguments, database, changes);
         if (refusal.IsNone)
             return null;
         if (refusal.Kind == RefusalKind.Database
@@ -29,7 +32,8 @@ internal static class AccessCheck
         if (session.Account is not { Rights.HasAll: false })
             return null;
         var arguments = command.Arguments.List;
-        var refusal = Check(session.Account.Rights, command.Spec, arguments, database, isNested: true);
+        var refusal = CheckNested(
+            session.Account.Rights, command.Spec, arguments, database, session.Server.Cluster.Map.Changes);
         if (refusal.IsNone)
             return null;
         Note(session, refusal, command.Spec, arguments);
@@ -51,13 +55,12 @@ internal static class AccessCheck
     }
 
     /// <summary>A nested command is part of a transaction or a script.</summary>
-    public static Refusal Check(
-        UserRights rights, CommandSpec spec, ArgumentList arguments, int database, bool isNested)
+    public static Refusal CheckNested(
+        UserRights rights, CommandSpec spec, ArgumentList arguments, int database, ChangeCatalog changes)
     {
-        var selected = DatabaseSet.Of(database);
-        var refusal = rights.Check(spec, arguments, selected);
+        var refusal = rights.Check(spec, arguments, database, changes);
         // KEYS answers for all keys then; alone, the forbidden ones are left out.
-        return refusal.IsNone && isNested && spec.Name is "keys" or "scan" && !rights.HasAllKeysIn(selected)
+        return refusal.IsNone && spec.Name is "keys" or "scan" && !rights.HasAllKeysIn(DatabaseSet.Of(database))
             ? new Refusal(RefusalKind.Key, 1) : refusal;
     }
 

@@ -123,8 +123,8 @@ internal static class AclCommands
             request.Fail($"ERR Command '{RespErrorText.Show(command[0])}' not found");
         else if (!spec.TakesCount(command.Count))
             request.Fail(RespErrorText.WrongArity(spec.Name));
-        else if (new UserRights(account.User, AllCommands.Table).Check(spec, command, DatabaseSet.Of(session.Database))
-            is { IsNone: false } refusal)
+        else if (new UserRights(account.User, AllCommands.Table)
+            .Check(spec, command, session.Database, session.Server.Cluster.Map.Changes) is { IsNone: false } refusal)
             Tell(request, refusal, spec, command);
         else
             ConnectionCommands.Ok(request);

@@ -155,7 +155,7 @@ internal sealed partial class ClientScriptCall(ConnectionSession session, Client
     {
         var rights = _account?.Rights ?? UserRights.None;
         var refusal = rights.HasAll ? Refusal.None
-            : AccessCheck.Check(rights, spec, arguments, database, isNested: true);
+            : AccessCheck.CheckNested(rights, spec, arguments, database, session.Server.Cluster.Map.Changes);
         if (refusal.IsNone && !isDryRun)
             session.Server.Options.KeyUses?.OnScriptCommand(request, database, spec, arguments);
         if (refusal.IsNone)
