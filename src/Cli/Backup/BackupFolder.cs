@@ -87,9 +87,11 @@ internal sealed class BackupFolder : IDisposable
     /// </summary>
     public void WriteMetadata(BackupManifest manifest, BackupMetadata metadata)
     {
-        Write(BackupMetadata.FileNameOf(manifest), metadata with { Settings = null });
+        Write(BackupMetadata.FileNameOf(manifest), metadata with { Settings = null, ChangeStreams = null });
         if (metadata.Settings is not null)
-            Write(BackupMetadata.FullFileNameOf(manifest), metadata);
+            Write(BackupMetadata.FullFileNameOf(manifest), metadata with { ChangeStreams = null });
+        if (metadata.ChangeStreams is not null)
+            Write(BackupMetadata.StreamsFileNameOf(manifest), metadata);
         Disk.SyncDirectory(Path);
 
         void Write(string name, BackupMetadata content)
@@ -121,8 +123,7 @@ internal sealed class BackupFolder : IDisposable
             File.Delete(file);
         foreach (var file in Directory.GetFiles(Path, BackupMetadata.FilePattern))
         {
-            var name = System.IO.Path.GetFileName(file);
-            if (name != BackupMetadata.FileNameOf(manifest) && name != BackupMetadata.FullFileNameOf(manifest))
+            if (!BackupMetadata.FileNamesOf(manifest).Contains(System.IO.Path.GetFileName(file)))
                 File.Delete(file);
         }
         return outdated.Length;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using ShardStore.Engine;
 using ShardStore.Node.Interfaces.Admin;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 
@@ -27,6 +28,10 @@ internal sealed record BackupMetadata
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, string>? Settings { get; init; }
 
+    /// <summary>Releases before 1.6.0 reject a file with this field, so it is only in a third one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<ChangeDefinition>? ChangeStreams { get; init; }
+
     /// <summary>Of this document with an empty text here. 8 hex digits.</summary>
     public string Crc32C { get; init; } = "";
 
@@ -35,6 +40,13 @@ internal sealed record BackupMetadata
 
     public static string FullFileNameOf(BackupManifest manifest) =>
         Path.ChangeExtension(FileNameOf(manifest), "full.json");
+
+    public static string StreamsFileNameOf(BackupManifest manifest) =>
+        Path.ChangeExtension(FileNameOf(manifest), "streams.json");
+
+    /// <summary>The most complete one is first.</summary>
+    public static string[] FileNamesOf(BackupManifest manifest) =>
+        [StreamsFileNameOf(manifest), FullFileNameOf(manifest), FileNameOf(manifest)];
 
     public static async Task<BackupMetadata> FetchAsync(Uri admin, CancellationToken stop)
     {
@@ -47,7 +59,8 @@ internal sealed record BackupMetadata
             var libraries = (await client.GetAsync("functions", AdminJson.Default.FunctionsView, stop)).Libraries;
             metadata = metadata with { Users = users.Users, Libraries = libraries };
             var settings = (await client.GetAsync("settings", AdminJson.Default.SettingsView, stop)).Settings;
-            return metadata with { Settings = settings.Count > 0 ? settings : null };
+            metadata = metadata with { Settings = settings.Count > 0 ? settings : null };
+            return metadata with { ChangeStreams = await ChangeStreamRestore.FetchAsync(client, stop) };
         }
         catch (AdminProblemException problem) when (IsUnsupported(problem))
         {
@@ -55,8 +68,8 @@ internal sealed record BackupMetadata
         }
     }
 
-    /// <summary>Nodes before release 1.2.0 have no route for users, and those before 1.3.0 none for settings.
-    /// </summary>
+    /// <summary>Nodes before release 1.2.0 have no route for users, those before 1.3.0 none for settings, and those
+    /// before 1.5.0 none for change streams.</summary>
     public static bool IsUnsupported(AdminProblemException problem) =>
         problem.Type == AdminProblem.KindPrefix + "unknown-path";
 
@@ -64,7 +77,7 @@ internal sealed record BackupMetadata
     /// <exception cref="BackupException">The file is corrupt.</exception>
     public static BackupMetadata? Read(string directory, BackupManifest manifest)
     {
-        var file = new[] { FullFileNameOf(manifest), FileNameOf(manifest) }
+        var file = FileNamesOf(manifest)
             .Select(name => new FileInfo(Path.Combine(directory, name))).FirstOrDefault(each => each.Exists);
         if (file is null)
             return null;

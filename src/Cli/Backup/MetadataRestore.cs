@@ -4,8 +4,8 @@ using ShardStore.Node.Interfaces.Admin.Contracts;
 
 namespace ShardStore.Cli.Backup;
 
-/// <summary>Restores the functions of a backup, and its users, settings and balancing policy if they were
-/// requested.</summary>
+/// <summary>Restores the functions and change streams of a backup, and its users, settings and balancing policy if they
+/// were requested.</summary>
 internal sealed class MetadataRestore
 {
     private readonly RestoreOptions _options;
@@ -13,6 +13,7 @@ internal sealed class MetadataRestore
     private readonly BackupMetadata? _metadata;
     private readonly bool _hasFile;
     private string? _functionsProblem;
+    private List<string> _streamProblems = [];
 
     /// <exception cref="BackupException">The backup lacks something that was requested.</exception>
     public MetadataRestore(RestoreOptions options, IRestoreSource source, WorkProgress progress)
@@ -68,6 +69,9 @@ internal sealed class MetadataRestore
     /// restored.</summary>
     public async Task<int> FinishAsync(CancellationToken stop)
     {
+        // A stream counts toward maxmemory until it has its definition, so this precedes the settings.
+        if (_options.Match is null && _metadata?.ChangeStreams is { } streams)
+            _streamProblems = await ChangeStreamRestore.RunAsync(_options.Admin, streams, _progress, stop);
         await RestoreSettingsAsync(stop);
         if (_options.Verify)
             await VerifyAsync(stop);
@@ -95,13 +99,18 @@ internal sealed class MetadataRestore
         return result.Restored;
     }
 
-    /// <summary>Fails a restore that has had to leave out the functions.</summary>
-    public void RequireFunctions()
+    /// <summary>Fails a restore that has had to leave out the functions or a change stream.</summary>
+    public void RequireAll()
     {
         if (_functionsProblem is not null && _options.Match is null)
         {
             throw new BackupException($"the keys {(_options.IsDryRun ? "can be" : "were")} restored, but not any "
                 + $"functions of this backup: {_functionsProblem}");
+        }
+        if (_streamProblems.Count > 0)
+        {
+            throw new BackupException("the keys were restored, but these change streams may not be capturing; continue "
+                + $"them with 'ctl changes create NAME --adopt': {string.Join("; ", _streamProblems)}");
         }
     }
 

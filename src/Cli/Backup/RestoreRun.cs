@@ -54,7 +54,7 @@ internal sealed class RestoreRun(RestoreOptions options, WorkProgress progress)
             groups.ForEach(group => group.Dispose());
         }
         var users = options.IsDryRun ? 0 : await metadata.FinishAsync(stop);
-        metadata.RequireFunctions();
+        metadata.RequireAll();
         if (!options.IsDryRun)
             _journal.Delete();
         return ReportOf(source, shards.Count, intoCluster, metadata, users);

@@ -49,6 +49,7 @@ internal sealed class RepositorySource(
         Policy = JsonElement.Parse(metadata.Policy ?? "null"),
         Libraries = [.. metadata.Libraries.Select(library => Convert.ToBase64String(library))],
         Settings = metadata.Settings,
+        ChangeStreams = metadata.ChangeStreams,
     };
 
     public async Task<IReadOnlyList<SourceShard>> PrepareAsync(string directory, CancellationToken stop)

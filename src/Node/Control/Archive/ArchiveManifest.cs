@@ -64,12 +64,21 @@ internal sealed record MetadataVersion(long FromMs, string Revision, string Name
 internal sealed record ArchivedMetadata(
     Dictionary<string, string> Users, string? Policy, byte[][] Libraries, Dictionary<string, string> Settings)
 {
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<ChangeDefinition>? ChangeStreams { get; init; }
+
     public static string RevisionOf(MetaState state) => string.Join(
         '.', state.Cluster!.Recoveries, state.Users?.Version, state.Policy?.Version, state.Scripts.Version,
-        state.Cluster.ParametersVersion);
+        state.Cluster.ParametersVersion) + (CatalogOf(state) is { } catalog ? $".{catalog.Version}" : "");
 
     public static ArchivedMetadata Of(MetaState state) => new(
         state.Users?.Rules.ToDictionary() ?? [], state.Policy?.Json,
         [.. state.Scripts.Libraries.Values.Select(library => library.Source)],
-        state.Cluster!.Parameters?.ToDictionary() ?? []);
+        state.Cluster!.Parameters?.ToDictionary() ?? [])
+    {
+        ChangeStreams = CatalogOf(state)?.Definitions,
+    };
+
+    private static ChangeCatalog? CatalogOf(MetaState state) =>
+        Features.ResilientStreams.IsEnabledAt(state.FinalizedLevel) ? state.Cluster!.Changes : null;
 }
