@@ -67,11 +67,15 @@ public sealed class HarmlessCaptureTests
         }
         Assert.Equal(4_000, (await node.RelayedAsync("c")).Partitions[0].Length);
         await node.CtlAsync("changes", "delete", "c");
-        // The quotas follow the sizes within a second.
-        await Task.Delay(1_000);
+        node.Plain.Call("setrange marker 99999 x");
+        long? stored = null;
+        await Waiting.UntilAsync(
+            async () => (stored = (await node.Api.TenantsAsync()).Single(each => each.Name == "t").Use?.StoredBytes)
+                is > 600_000 and < 610_000,
+            LiveCluster.ReadyTimeout, () => $"the tenant has {stored} bytes");
         Write();
 
-        Assert.Equal((":501", 0), (node.Plain.Call("dbsize"), StandaloneNodes.Statistic(node.Plain, "evicted_keys")));
+        Assert.Equal((":502", 0), (node.Plain.Call("dbsize"), StandaloneNodes.Statistic(node.Plain, "evicted_keys")));
 
         void Write() => Assert.All(
             node.Plain.Pipeline(Enumerable.Range(0, 500).Select(i => $"set k{i} {s_value}")),

@@ -37,6 +37,8 @@ internal sealed class AdminApi(IReadOnlyList<string> endpoints) : IDisposable
 
     public Task<ChangeStreamView[]> ChangeStreamsAsync() => GetAsync<ChangeStreamView[]>("changes");
 
+    public Task<TenantView[]> TenantsAsync() => GetAsync<TenantView[]>("tenants");
+
     public Task<CostView> CostsAsync() => GetAsync<CostView>("costs");
 
     public Task<ModelView> ModelAsync() => GetAsync<ModelView>("model");

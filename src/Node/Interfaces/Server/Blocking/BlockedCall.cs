@@ -299,7 +299,8 @@ internal sealed class BlockedCall : IRequestOwner
         var isMarked = _plan.GroupAt > 0 && Features.ConsumerActivity.IsEnabledAt(_session.Server.Cluster.Map.Level);
         PrepareAttempt(isMarked ? AttemptArguments.AsGroupRetry(_arguments.List, _plan) : _arguments, isLast);
         // The user may have lost a permission during the wait.
-        if (_session.Account?.Rights.Check(_request.Spec, _arguments.List, Database, _session.Server.Cluster.Map.Changes)
+        var changes = _session.Server.Cluster.Map.Changes;
+        if (_session.Account?.Rights.Check(_request.Spec, _arguments.List, Database, changes)
             is { IsNone: false } refusal)
             _attempt.Fail(refusal.Tell(_request.Spec));
         else
