@@ -10,6 +10,10 @@ public readonly record struct KeyCursor(ulong Position, long Boundary = 0)
     /// more disk reads.</summary>
     public static KeyCursor CompactStart => new(0, Boundary: -1);
 
+    /// <summary>Starts a <see cref="IKeyValueStore.ScanKeys"/> that reads the records in the order of the log. That is
+    /// faster, but may return a rewritten key twice.</summary>
+    public static KeyCursor LogOrderStart => new(0, Boundary: -2);
+
     /// <summary>The cursor is small enough for a client to carry it.</summary>
     public bool IsCompact => Boundary == 0 && Position >> CompactBits == 0;
 }

@@ -25,7 +25,7 @@ public sealed class CopyImport(IKeyValueStore store, int parents) : IRecordMirro
         var before = store.KeyCount;
         _parent = parent;
         store.Maintenance?.ExpectRecords(_expectedKeys.Sum());
-        batch.MoveTo(this);
+        batch.MoveTo(this, store);
         _keys[parent] += store.KeyCount - before;
         Invariant.Check(_keys[parent] >= 0, "a parent deletes only its own keys from a copy");
         // The shard's first checkpoint would otherwise write all of it in one burst.

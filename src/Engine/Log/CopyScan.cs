@@ -9,7 +9,7 @@ public sealed class CopyScan(IKeyValueStore store, IEnumerable<RangeCopy> copies
     private readonly List<RangeCopy> _copies = [.. copies];
     private readonly List<(KeySpace Space, byte[] Key)> _unread = [];
     private readonly RecordBuffer _record = new();
-    private KeyCursor _cursor;
+    private KeyCursor _cursor = KeyCursor.LogOrderStart;
 
     /// <summary>The scan has ended, or no copy needs it any more.</summary>
     public bool IsOver => _copies.Count == 0;

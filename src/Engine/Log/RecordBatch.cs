@@ -21,6 +21,7 @@ public interface IRecordMirror
 public sealed class RecordBatch
 {
     private const int Deleted = -1;
+    private const int PrefetchedRecords = 8;
     private const int KeptBytesMax = 4 << 20;
     private ArrayBufferWriter<byte> _bytes = new();
 
@@ -34,24 +35,33 @@ public sealed class RecordBatch
         Add(new Head(0, 0, key.Length, Deleted, space), key, []);
 
     /// <summary>Replays the changes, and leaves the batch empty.</summary>
-    internal void MoveTo(IRecordMirror target)
+    /// <param name="target">Receives them.</param>
+    /// <param name="store">The target writes to it. Its index is prefetched, so that the cache misses overlap.</param>
+    internal void MoveTo(IRecordMirror target, IKeyValueStore store)
     {
-        for (var rest = _bytes.WrittenSpan; !rest.IsEmpty;)
+        ReadOnlySpan<byte> rest = _bytes.WrittenSpan, ahead = rest;
+        for (var lead = 0; !rest.IsEmpty; lead--)
         {
-            var head = MemoryMarshal.Read<Head>(rest);
-            var key = rest.Slice(Unsafe.SizeOf<Head>(), head.KeyBytes);
-            rest = rest[(Unsafe.SizeOf<Head>() + key.Length)..];
+            for (; lead < PrefetchedRecords && !ahead.IsEmpty; lead++)
+                store.PrefetchIndex(Take(ref ahead, out var next, out _).Space, next);
+            var head = Take(ref rest, out var key, out var value);
             if (head.ValueBytes == Deleted)
-            {
                 target.Delete(head.Space, key);
-                continue;
-            }
-            target.Put(head.Space, key, rest[..head.ValueBytes], head.ExpireAtMs, head.Sequence);
-            rest = rest[head.ValueBytes..];
+            else
+                target.Put(head.Space, key, value, head.ExpireAtMs, head.Sequence);
         }
         if (_bytes.Capacity > KeptBytesMax)
             _bytes = new();
         _bytes.ResetWrittenCount();
+    }
+
+    private static Head Take(ref ReadOnlySpan<byte> rest, out ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value)
+    {
+        var head = MemoryMarshal.Read<Head>(rest);
+        key = rest.Slice(Unsafe.SizeOf<Head>(), head.KeyBytes);
+        value = rest.Slice(Unsafe.SizeOf<Head>() + key.Length, Math.Max(0, head.ValueBytes));
+        rest = rest[(Unsafe.SizeOf<Head>() + key.Length + value.Length)..];
+        return head;
     }
 
     private void Add(in Head head, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)

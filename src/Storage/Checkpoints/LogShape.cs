@@ -15,13 +15,14 @@ internal sealed record LogShape(int PageBytes, long SegmentBytes, long IndexByte
     public static LogShape New(StoreOptions options) =>
         new(options.PageBytes, options.SegmentBytes, options.IndexBytes, options.MemoryBytes);
 
+    public static long IndexBytesFor(long records) =>
+        Math.Min((long)BitOperations.RoundUpToPowerOf2((ulong)(records * KeyBytesInIndex)), StoreOptions.IndexBytesMax);
+
     /// <summary>The shape to open a log with: its own page and segment, memory by option, an index for its keys.
     /// </summary>
     public static LogShape Reopened(StoreOptions options, CheckpointManifest manifest)
     {
-        long wanted = (long)BitOperations.RoundUpToPowerOf2(
-            (ulong)Math.Max(1, manifest.Counters.RecordCount * KeyBytesInIndex));
-        wanted = Math.Clamp(wanted, options.IndexBytes, StoreOptions.IndexBytesMax);
+        long wanted = Math.Max(options.IndexBytes, IndexBytesFor(manifest.Counters.RecordCount));
         return new LogShape(manifest.PageBytes, manifest.SegmentBytes, Math.Max(wanted, manifest.IndexBytes),
             Math.Max(options.MemoryBytes, 8L * manifest.PageBytes));
     }

@@ -1,4 +1,4 @@
-using System.Numerics;
+using ShardStore.Storage.Checkpoints;
 
 namespace ShardStore.Storage.Faster;
 
@@ -9,17 +9,13 @@ internal sealed class IndexGrowth(ShardLog log)
     /// <summary>A small index is quadrupled, because its memory matters less than the number of rebuilds.</summary>
     private const long SmallBytes = 1L << 20;
 
-    /// <summary>An index is crowded at about five entries in a bucket of 64 bytes.</summary>
-    private const int BytesPerRecord = 13;
-
     private long _position;
     private long _expectedBytes;
 
     public bool HasWork => log.NextIndex is not null || log.Index.TableBytes < _expectedBytes
         || (log.Index.IsCrowded && log.Index.TableBytes < StoreOptions.IndexBytesMax);
 
-    public void Expect(long records) => _expectedBytes =
-        Math.Min((long)BitOperations.RoundUpToPowerOf2((ulong)(records * BytesPerRecord)), StoreOptions.IndexBytesMax);
+    public void Expect(long records) => _expectedBytes = LogShape.IndexBytesFor(records);
 
     public void Step()
     {

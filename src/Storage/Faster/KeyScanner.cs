@@ -42,6 +42,8 @@ internal sealed class KeyScanner(ShardLog log, long randomReadBytesMax)
         long boundary = cursor.Boundary;
         if (cursor == default)
             boundary = log.HeadAddress - log.BeginAddress > randomReadBytesMax ? log.HeadAddress : 0;
+        else if (cursor == KeyCursor.LogOrderStart)
+            boundary = log.TailAddress;
         else if (cursor.Position >> GenerationShift != generation >> GenerationShift)
             return default; // The store was cleared, so no key has existed throughout the scan.
         (_keysLeft, _examinedLeft) = (keysMax, Math.Max(ExaminedMin, (long)keysMax * ExaminedPerKey));
@@ -146,9 +148,12 @@ internal sealed class KeyScanner(ShardLog log, long randomReadBytesMax)
         _examinedLeft--;
         _heads.Clear();
         log.Index.CopyHeads(bucket, _heads);
-        foreach (long head in _heads)
-            log.Memory.Prefetch(head);
         long lowest = Math.Max(boundary, log.BeginAddress);
+        foreach (long head in _heads)
+        {
+            if (head >= lowest)
+                log.Memory.Prefetch(head);
+        }
         foreach (long head in _heads)
         {
             for (long address = head; address >= lowest; _examinedLeft--)

@@ -22,9 +22,11 @@ public sealed class KeyScanTests : StoreTestBase
     }
 
     [Theory]
-    [InlineData(long.MaxValue)]
-    [InlineData(0)]
-    public void A_scan_misses_no_key_while_the_log_is_compacted_and_the_index_grows(long randomReadBytesMax)
+    [InlineData(long.MaxValue, false)]
+    [InlineData(long.MaxValue, true)]
+    [InlineData(0, false)]
+    public void A_scan_misses_no_key_while_the_log_is_compacted_and_the_index_grows(
+        long randomReadBytesMax, bool isInLogOrder)
     {
         FasterStoreEngine engine = new(Small with { ScanRandomReadBytesMax = randomReadBytesMax });
         using FasterKeyValueStore store = (FasterKeyValueStore)engine.Create(PathOf("a"));
@@ -38,11 +40,21 @@ public sealed class KeyScanTests : StoreTestBase
                 return;
             Fill(store, (Keys + (500 * round))..(Keys + (500 * (round + 1))), 8);
             Fill(store, (Keys / 2)..Keys, 600 + round);
-        });
+        }, isInLogOrder ? KeyCursor.LogOrderStart : default);
 
         Assert.True(store.ReclaimableBytes > 0 && store.IndexBytes > Small.IndexBytes);
         Assert.Equal(Enumerable.Range(100, Keys - 100), visits.Keys.Where(key => key < Keys).Order());
         Assert.InRange(visits.Values.Max(), 1, 2);
+    }
+
+    [Fact]
+    public void An_index_grows_at_once_for_the_records_that_are_expected()
+    {
+        using FasterKeyValueStore store = (FasterKeyValueStore)new FasterStoreEngine(Small).Create(PathOf("a"));
+        store.ExpectRecords(1_000_000);
+        Fill(store, ..Keys, 100);
+        Assert.Equal(16 << 20, store.IndexBytes);
+        Assert.Equal(Keys, Scan(store, _ => { }).Count);
     }
 
     [Fact]
@@ -102,10 +114,10 @@ public sealed class KeyScanTests : StoreTestBase
         Assert.InRange(store.ExaminedRecords, 10, 400);
     }
 
-    private static Dictionary<int, int> Scan(IKeyValueStore store, Action<List<int>> afterPage)
+    private static Dictionary<int, int> Scan(
+        IKeyValueStore store, Action<List<int>> afterPage, KeyCursor cursor = default)
     {
         Dictionary<int, int> visits = [];
-        KeyCursor cursor = default;
         int pages = 0;
         do
         {
