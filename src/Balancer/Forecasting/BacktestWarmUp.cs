@@ -24,7 +24,8 @@ internal static class BacktestWarmUp
         IReadOnlyList<IDemandForecaster> members,
         IReadOnlyList<SeriesView> series,
         IReadOnlyList<SeriesRecord> records,
-        int steps)
+        int steps,
+        Action? pause)
     {
         var inputs = new List<ForecastInput>(series.Count * Origins);
         foreach (var view in series)
@@ -35,8 +36,12 @@ internal static class BacktestWarmUp
         var byMember = new IReadOnlyList<QuantileForecast>[members.Count];
         for (var member = 0; member < byMember.Length; member++)
         {
-            var fitted = WithFits(members[member], inputs);
-            byMember[member] = members[member].ForecastMany(fitted, steps);
+            var fitted = WithFits(members[member], inputs, pause);
+            byMember[member] = [.. fitted.Chunk(Origins).SelectMany(ofSeries =>
+            {
+                pause?.Invoke();
+                return members[member].ForecastMany(ofSeries, steps);
+            })];
             KeepNewest(fitted, series, records, member);
         }
 
@@ -48,6 +53,7 @@ internal static class BacktestWarmUp
                 raw[member] = byMember[member][place];
             }
 
+            pause?.Invoke();
             var known = inputs[place].History.Length;
             var truth = series[place / Origins].History.Values.Slice(known, steps);
             var previous = place % Origins == 0 ? known : inputs[place - 1].History.Length;
@@ -76,11 +82,16 @@ internal static class BacktestWarmUp
         }
     }
 
-    private static ForecastInput[] WithFits(IDemandForecaster member, List<ForecastInput> inputs)
+    private static ForecastInput[] WithFits(IDemandForecaster member, List<ForecastInput> inputs, Action? pause)
     {
         var fitted = new ForecastInput[inputs.Count];
         for (var place = 0; place < fitted.Length; place++)
         {
+            if (place % OriginsPerFit == 0)
+            {
+                pause?.Invoke();
+            }
+
             var fit = place % OriginsPerFit == 0
                 ? member.Fit(inputs[place].History.Span, inputs[place].Shape)
                 : fitted[place - 1].Fit;

@@ -92,10 +92,13 @@ public sealed class DemandForecaster
     /// <summary>A new one with the same members, for series that must not compete with these for the work of a round.
     /// </summary>
     public DemandForecaster WithoutRecords()
-        => new(_members[.._baselines], _members[_baselines..], _tuning, ModelProblem, ticks: null);
+        => new(_members[.._baselines], _members[_baselines..], _tuning, ModelProblem, ticks: null) { Pause = Pause };
 
     /// <summary>Why a model that should be among the candidates is not; null when nothing is missing.</summary>
     public string? ModelProblem => _modelProblem ?? (_members[^1] as LstmForecaster)?.LoadProblem;
+
+    /// <summary>Is called between the steps of a round, and may block. It changes no result.</summary>
+    public Action? Pause { get; set; }
 
     /// <summary>How much a round may do.</summary>
     internal ForecastPace Pace { get; } = ForecastPace.Live;
@@ -178,7 +181,7 @@ public sealed class DemandForecaster
         for (var first = 0; first < views.Count; first += WarmUpsPerRoundMax)
         {
             var count = Math.Min(WarmUpsPerRoundMax, views.Count - first);
-            BacktestWarmUp.Run(_members, views.GetRange(first, count), cold.GetRange(first, count), steps);
+            BacktestWarmUp.Run(_members, views.GetRange(first, count), cold.GetRange(first, count), steps, Pause);
         }
     }
 
@@ -189,7 +192,7 @@ public sealed class DemandForecaster
         for (var member = 0; member < byMember.Length; member++)
         {
             _clock.Start();
-            FitRenewal.Run(_members[member], member, series, records, Pace);
+            FitRenewal.Run((_members[member], member), series, records, Pace, Pause);
             _clock.StopFit(member);
             byMember[member] = ForecastMember(member, stale, series, records, steps);
             _clock.StopForecast(member);
@@ -198,6 +201,7 @@ public sealed class DemandForecaster
         var raw = new QuantileForecast[_members.Length];
         for (var place = 0; place < stale.Count; place++)
         {
+            Pause?.Invoke();
             var (view, record) = (series[stale[place]], records[stale[place]]);
             for (var member = 0; member < raw.Length; member++)
             {
@@ -222,6 +226,11 @@ public sealed class DemandForecaster
         var asked = stale.FindAll(i => member == LastValueIndex || records[i].HasTriedFit(member));
         var inputs = asked.ConvertAll(
             i => new ForecastInput(series[i].History.Samples, series[i].PlacedShape, records[i].FitOf(member)));
+        if (inputs.Count > 0)
+        {
+            Pause?.Invoke();
+        }
+
         var answers = _members[member].ForecastMany(inputs, steps);
         var forecasts = new QuantileForecast?[stale.Count];
         for (int place = 0, taken = 0; taken < asked.Count; place++)

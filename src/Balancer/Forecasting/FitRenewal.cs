@@ -11,9 +11,10 @@ internal static class FitRenewal
     public const int PerRoundMax = 96;
 
     public static void Run(
-        IDemandForecaster forecaster, int member, IReadOnlyList<SeriesView> series, SeriesRecord[] records,
-        ForecastPace pace)
+        (IDemandForecaster Forecaster, int Place) candidate, IReadOnlyList<SeriesView> series, SeriesRecord[] records,
+        ForecastPace pace, Action? pause)
     {
+        var (forecaster, member) = candidate;
         var due = new List<(long Age, int Index)>();
         for (var i = 0; i < records.Length; i++)
         {
@@ -34,6 +35,7 @@ internal static class FitRenewal
                 break;
             }
 
+            pause?.Invoke();
             // One that has nothing to estimate costs nothing and takes no place.
             var fit = forecaster.Fit(series[index].History.Values, series[index].PlacedShape);
             // Fits beyond an even share are renewed early. Series that start together would otherwise always be due

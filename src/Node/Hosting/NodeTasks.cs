@@ -91,6 +91,7 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
             // Nodes that share a process also share its background work, which then follows the machine.
             SetProcessCores = node.Environment.Shared is null ? BackgroundPool.Shared.SetCores : null,
         };
+        node.Models.Pause = node.Environment.Shared is null ? new ForecastPacer().Pause : null;
         var parts = new ControllerParts(node.Core, node.Loops, node.Stalls.Watch, quota);
         var sampling = new LoadSampling(node.Core, sampler, node.Telemetry, node.Feed)
         {

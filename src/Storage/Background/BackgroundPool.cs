@@ -10,6 +10,8 @@ public sealed class BackgroundPool
     /// <summary>A split scans one store and fills up to four, and each of them may wait for the disk.</summary>
     private const int UrgentThreads = 4;
 
+    private const int SparePollMs = 10;
+
     private readonly object _gate = new();
     private readonly CpuBudget _budget = new(Environment.ProcessorCount);
     private readonly Lane[] _lanes =
@@ -31,6 +33,8 @@ public sealed class BackgroundPool
     public static BackgroundPool Shared { get; } = new();
 
     private static long NowMicros => (long)Stopwatch.GetElapsedTime(0).TotalMicroseconds;
+
+    private static long ProcessCpuMicros => (long)Environment.CpuUsage.TotalTime.TotalMicroseconds;
 
     /// <summary>Sets how much CPU the process may use.</summary>
     public void SetCores(double cores)
@@ -76,7 +80,21 @@ public sealed class BackgroundPool
         lock (_gate)
         {
             return (priority == WorkPriority.Upkeep && _isDiskShort)
-                || _budget.TryAdmit(priority, NowMicros, (long)Environment.CpuUsage.TotalTime.TotalMicroseconds);
+                || _budget.TryAdmit(priority, NowMicros, ProcessCpuMicros);
+        }
+    }
+
+    /// <summary>For work that keeps a thread of its own: blocks until the process has CPU to spare, or for at most
+    /// the given time.</summary>
+    public void WaitForSpare(long microsMax)
+    {
+        for (long end = NowMicros + microsMax; !HasSpare() && NowMicros < end;)
+            Thread.Sleep(SparePollMs);
+
+        bool HasSpare()
+        {
+            lock (_gate)
+                return _budget.HasSpare(WorkPriority.Copy, NowMicros, ProcessCpuMicros);
         }
     }
 

@@ -6,7 +6,7 @@ public enum WorkPriority
     /// <summary>Moves, splits, merges and backups, for which somebody waits.</summary>
     Copy = 0,
 
-    /// <summary>Sealing, compaction, scrubbing and forecasts.</summary>
+    /// <summary>Sealing, compaction and scrubbing.</summary>
     Upkeep = 1,
 }
 
@@ -47,18 +47,24 @@ public sealed class CpuBudget(double cores)
 
     public double Cores { get; set; } = cores;
 
-    /// <summary>Whether a step may start now. The caller must then run it, and <see cref="Charge"/> it.</summary>
+    /// <summary>Whether the process has used less CPU lately than it may.</summary>
     /// <param name="priority">Upkeep leaves half of the savings to copies.</param>
     /// <param name="nowMicros">A monotonic time.</param>
     /// <param name="processCpuMicros">The CPU time of the whole process so far.</param>
-    public bool TryAdmit(WorkPriority priority, long nowMicros, long processCpuMicros)
+    public bool HasSpare(WorkPriority priority, long nowMicros, long processCpuMicros)
     {
         var (thenMicros, cpuMicros) = _last ?? (nowMicros, processCpuMicros);
         _last = (nowMicros, processCpuMicros);
         _savedMicros = Math.Clamp(
             _savedMicros + (nowMicros - thenMicros) - ((processCpuMicros - cpuMicros) / (UsedShareMax * Cores)),
             -OwedMicrosMax, SavedMicrosMax);
-        if (_savedMicros > ReservedMicros(priority))
+        return _savedMicros > ReservedMicros(priority);
+    }
+
+    /// <summary>Whether a step may start now. The caller must then run it, and <see cref="Charge"/> it.</summary>
+    public bool TryAdmit(WorkPriority priority, long nowMicros, long processCpuMicros)
+    {
+        if (HasSpare(priority, nowMicros, processCpuMicros))
             return true;
         if (nowMicros < _overdueAtMicros[(int)priority])
             return false;

@@ -20,6 +20,9 @@ public sealed class ModelsInForce(
 
     public DemandForecaster Acting => _held[_models.Acting.Number].Forecaster;
 
+    /// <inheritdoc cref="DemandForecaster.Pause"/>
+    public Action? Pause { get; set; }
+
     /// <summary>How the one beside does.</summary>
     public ModelReport Report => new(_models, _rival?.Result, _rival?.Problem);
 
@@ -46,6 +49,8 @@ public sealed class ModelsInForce(
     /// <summary>The round that acts.</summary>
     public ForecastRound Forecast(IReadOnlyList<SeriesView> series, int steps)
     {
+        foreach (var held in _held.Values)
+            held.Forecaster.Pause = Pause;
         var round = Acting.Forecast(series, steps);
         _rival?.Compare(round, series, steps);
         return round;
