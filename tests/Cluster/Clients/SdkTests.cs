@@ -138,7 +138,7 @@ public sealed class SdkTests(ThreeNodes nodes, ITestOutputHelper output)
             var reads = await client.GetManyAsync(keys, limit);
             output.WriteLine($"{reads.Count(read => !read.IsDone)} of {keys.Count} reads ended by the deadline in "
                 + $"{waited.ElapsedMilliseconds} ms");
-            Assert.InRange(waited.ElapsedMilliseconds, 0, 3_000);
+            RealTime.AssertAtMost(TimeSpan.FromSeconds(3), waited.Elapsed);
             Assert.Contains(reads, read => read.IsDone);
             Assert.All(reads.Where(read => !read.IsDone),
                 late => Assert.Equal(ClientErrorKind.TimedOut, late.Error!.Kind));

@@ -45,7 +45,7 @@ public sealed class LiveMoveTests(LoadedCluster loaded, ITestOutputHelper output
         _figures.Write($"  SDK: {counts}, {lost.Count} lost of {load.KeysWritten} keys, {lostBulk.Count} of the big "
             + $"values; plain client: {plain.Calls} calls, {plain.Redirects} MOVED, {plain.Errors.Count} errors");
         Assert.Equal("Done", move.View.Stage);
-        Assert.InRange(oldestMs, 0, 3_000);
+        RealTime.AssertAtMost(TimeSpan.FromSeconds(3), TimeSpan.FromMilliseconds(oldestMs));
         Assert.Equal((0, 0, 0), (counts.Unknown, counts.NotDone, counts.FailedReads));
         Assert.Empty(lost);
         Assert.Empty(lostBulk);

@@ -67,7 +67,7 @@ public sealed class ControlPlaneTests(ITestOutputHelper output)
         await Waiting.UntilAsync(
             () => TryAsync(() => api.DrainAsync("n2")), Patience, () => $"no new controller {cluster.Errors()}");
         _figures.Write($"a new controller decided after {Stopwatch.GetElapsedTime(began).TotalSeconds:0.0} s");
-        Assert.InRange(Stopwatch.GetElapsedTime(began).TotalSeconds, 0, 10);
+        RealTime.AssertAtMost(TimeSpan.FromSeconds(10), Stopwatch.GetElapsedTime(began));
         foreach (var node in Enumerable.Range(0, cluster.Count).Where(node => node != killed))
             await cluster.KillAsync(node);
         for (var node = 0; node < cluster.Count; node++)

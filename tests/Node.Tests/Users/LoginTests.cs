@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using ShardStore.Node.Tests.Commands;
+using ShardStore.Tests;
 using ShardStore.Tests.Redis;
 
 namespace ShardStore.Node.Tests.Users;
@@ -37,7 +38,7 @@ public sealed class LoginTests
         for (var i = 0; i < 100; i++)
             Assert.Equal("+PONG", other.Call("ping"));
         Assert.Contains(strangers, stranger => stranger.Socket.Available == 0);
-        Assert.InRange(Stopwatch.GetElapsedTime(began).TotalSeconds, 0, 5);
+        RealTime.AssertAtMost(TimeSpan.FromSeconds(5), Stopwatch.GetElapsedTime(began));
         strangers.ForEach(stranger => stranger.Dispose());
     }
 
