@@ -31,6 +31,24 @@ public static class Features
     public static Feature PeerAuthentication { get; } = new(
         CommandLevel.Release16, "If the cluster has a password, nodes authenticate each other also without TLS.");
 
+    public static Feature AtomicJsonSets { get; } = new(
+        CommandLevel.Release16, "A JSON.MSET that fails changes no document, also if it names a key twice.");
+
+    public static Feature CanceledPops { get; } = new(
+        CommandLevel.Release16, "An unconfirmed blocking pop does not return its elements to a deleted key.");
+
+    public static Feature DumpedProducers { get; } = new(
+        CommandLevel.Release16, "DUMP and RESTORE keep the IDs that a stream remembers for XADD IDMP.");
+
+    public static Feature RdbSnapshots { get; } = new(
+        CommandLevel.Release16, "SAVE, BGSAVE and redis-cli --rdb write an RDB file of one instant.");
+
+    public static Feature ClusterPauses { get; } = new(
+        CommandLevel.Release16, "CLIENT PAUSE also holds back the standalone clients of other nodes.");
+
+    public static Feature LostPublishers { get; } = new(
+        CommandLevel.Release16, "Subscribers are disconnected if a node fails that may have had messages for them.");
+
     public static Feature CompressedBacklog { get; } = new(
         CommandLevel.Release15, "A move compresses the log that was written while its checkpoint was sent.");
 
