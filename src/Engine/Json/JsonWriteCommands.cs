@@ -33,10 +33,29 @@ internal static class JsonWriteCommands
             throw new CommandException(RespErrorText.WrongArity("json.mset"));
         for (var i = 1; i < arguments.Count; i += 3)
             new JsonAssignment { IsCheck = true }.Run(context, arguments.Slice(i), []);
+        // A change can make a later one to the same document fail.
+        if (Features.AtomicJsonSets.IsEnabledAt(context.Level) && RepeatsKey(arguments))
+            context.Rehearse(arguments, static (trial, all) => SetEach(trial, all));
+        Acknowledge(context, SetEach(context, arguments));
+    }
+
+    private static bool SetEach(ShardContext context, ArgumentList arguments)
+    {
         var isComplete = true;
         for (var i = 1; i < arguments.Count; i += 3)
             isComplete &= default(JsonAssignment).Run(context, arguments.Slice(i), "json.mset"u8);
-        Acknowledge(context, isComplete);
+        return isComplete;
+    }
+
+    private static bool RepeatsKey(ArgumentList arguments)
+    {
+        var keys = new HashSet<byte[]>(new KeyComparer());
+        for (var i = 1; i < arguments.Count; i += 3)
+        {
+            if (!keys.Add(arguments[i].ToArray()))
+                return true;
+        }
+        return false;
     }
 
     private static void Merge(ShardContext context, ArgumentList arguments) =>

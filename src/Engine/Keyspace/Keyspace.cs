@@ -36,6 +36,9 @@ public sealed class Keyspace : KeyReader
 
     internal WriteBuffer Buffer { get; }
 
+    /// <summary>For the records of <see cref="PendingPops"/>, which are read while a key's record is in use.</summary>
+    internal RecordBuffer PopsRecord => field ??= new();
+
     /// <summary>Null if the writes never reach the store.</summary>
     internal AbandonedPages? Abandoned { get; init; }
 
@@ -126,13 +129,25 @@ public sealed class Keyspace : KeyReader
         Capture?.Outboxes.OnCleared();
     }
 
+    /// <summary>Returns keys that begin with the same content, and whose writes stay in their own buffer.</summary>
+    internal Keyspace Overlay()
+    {
+        var overlay = new Keyspace(new WriteBuffer(Buffer, Budget))
+        {
+            Version = Version,
+            NowMs = NowMs,
+            Database = Database,
+            Level = Level,
+            _collectionIds = _collectionIds,
+        };
+        overlay.Buffer.Begin();
+        return overlay;
+    }
+
     internal void DeleteLastRead(ReadOnlySpan<byte> key)
     {
-        Capture?.BeforeChange(Database, key);
-        Recorder?.OnDeleted(Database, key, RecordTag.VersionOf(Record.Sequence));
-        Buffer.Delete(Space, key, Version);
-        if (Record.Type != KeyType.String)
-            Abandon(key, Record);
+        CancelPops(key, Record);
+        RemoveLastRead(key);
     }
 
     internal void Put(
@@ -141,7 +156,10 @@ public sealed class Keyspace : KeyReader
         Capture?.BeforeChange(Database, key);
         NotifyOfPrevious(key, countsAsNew);
         if (Buffer.Exchange(new(Space, RecordTag.Add((byte)type, Version), expireAtMs), key, value, _before))
+        {
+            CancelPops(key, _before);
             Abandon(key, _before);
+        }
         _before.Release();
     }
 
@@ -166,6 +184,23 @@ public sealed class Keyspace : KeyReader
     internal CollectionId NewCollectionId(int slot) => new(slot, Version, _collectionIds++);
 
     internal void Abandon(ReadOnlySpan<byte> key, RecordBuffer head) => Spare().Load(key, head).Abandon(key);
+
+    /// <summary>Like <see cref="DeleteLastRead"/>, but unconfirmed pops still return their elements to the key.
+    /// </summary>
+    internal void RemoveLastRead(ReadOnlySpan<byte> key)
+    {
+        Capture?.BeforeChange(Database, key);
+        Recorder?.OnDeleted(Database, key, RecordTag.VersionOf(Record.Sequence));
+        Buffer.Delete(Space, key, Version);
+        if (Record.Type != KeyType.String)
+            Abandon(key, Record);
+    }
+
+    private void CancelPops(ReadOnlySpan<byte> key, RecordBuffer gone)
+    {
+        if (gone.Type is KeyType.List or KeyType.SortedSet)
+            PendingPops.Cancel(this, key);
+    }
 
     private Collection Spare()
     {

@@ -56,6 +56,23 @@ public sealed class ShardContext(Keyspace keys, int seed, int valueBytesMax) : R
         throw new BudgetExceededException();
     }
 
+    /// <summary>Runs a handler on writes that are then discarded, so that it fails before it has changed anything.
+    /// </summary>
+    internal void Rehearse(ArgumentList arguments, Action<ShardContext, ArgumentList> handler)
+    {
+        var trial = new ShardContext(Keys.Overlay(), seed: 0, ValueBytesMax) { MemoryBytesMax = MemoryBytesMax };
+        try
+        {
+            handler(trial, arguments);
+        }
+        finally
+        {
+            trial.Keys.Buffer.Discard();
+            trial.EndCommand();
+            trial.ReleaseBuffers();
+        }
+    }
+
     /// <summary>Makes every replica build the next bytes of the reply, because they will be stored.</summary>
     internal void KeepReply(int bytes)
     {
