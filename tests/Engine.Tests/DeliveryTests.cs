@@ -5,6 +5,43 @@ public sealed class DeliveryTests
     private readonly Replicas _shard = new();
 
     [Theory]
+    [InlineData("a", "del k", ":0")]
+    [InlineData("a b", "unlink k", ":0")]
+    [InlineData("a", "delex k", ":0")]
+    [InlineData("a b", "pexpire k 1", ":0")]
+    [InlineData("a b", "set k 1 px 1", ":0")]
+    [InlineData("a", "flushdb", ":0")]
+    [InlineData("a", "swapdb 0 1;swapdb 0 1;del k", ":0")]
+    [InlineData("a", "del k;rpush k b c;shardstore.deliver 8 blpop k 0", ":2")]
+    [InlineData("a b", "shardstore.deliver 8 blpop k 0;shardstore.confirm k 8", ":1")]
+    [InlineData("a", "swapdb 0 1;del k;swapdb 0 1", ":1")]
+    [InlineData("a", "lpop k;ltrim k 1 0;lrem k 0 a;zrem k a;del other", ":1")]
+    [InlineData("a b", "rename k other;del other", ":1")]
+    public void An_element_returns_unless_its_key_was_deleted(string elements, string afterThePop, string length)
+    {
+        _shard.Write([$"rpush k {elements}", "shardstore.deliver 7 blpop k 0", .. afterThePop.Split(';')]);
+
+        foreach (var ms in (long[])[10, Deliveries.TimeoutMs])
+        {
+            _shard.NowMs += ms;
+            _shard.Expire();
+        }
+
+        Assert.Equal(length, _shard.Read("llen k"));
+        Assert.Empty(Storage.FoundRecords.In(_shard.Leader.Store, Storage.KeySpace.Delivery));
+        Assert.True(_shard.AreEqual);
+    }
+
+    [Fact]
+    public void A_pop_of_the_previous_level_returns_as_it_does_in_the_previous_release()
+    {
+        _shard.Write("rpush k a");
+        _shard.WriteAt(Features.CanceledPops.Level - 1, "shardstore.deliver 7 blpop k 0");
+
+        Assert.Equal(":1", _shard.Write("del k", "shardstore.requeue k 7", "llen k")[^1]);
+    }
+
+    [Theory]
     [InlineData("rpush k a b c", "blpop none k 0", 2)]
     [InlineData("rpush k ''", "brpop k 0", 2)]
     [InlineData("rpush k a b c", "blmpop 0 1 k left count 2", 3)]

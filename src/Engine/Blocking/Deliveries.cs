@@ -8,9 +8,9 @@ namespace ShardStore.Engine;
 /// put back if that node asks for it, or if their record expires because the node has failed.
 /// <code>
 /// key:    slot:2 id:8
-/// value:  format:1 type:1 origin:1 expiry-of-the-key:8 reply
+/// value:  format:1 type:1 origin:1 expiry-of-the-key:8 generation:8 reply
 /// origin: twice the database, plus 1 for the back of a list
-/// </code></summary>
+/// </code>Format 1 has no generation, so <see cref="PendingPops"/> cannot cancel it.</summary>
 public static class Deliveries
 {
     /// <summary>How long a node has to confirm a delivery. The leader extends it by the shard's outages.</summary>
@@ -18,9 +18,10 @@ public static class Deliveries
 
     private const CommandFlags Flags = CommandFlags.Write | CommandFlags.Internal;
     private const int PopAt = 2;
-    private const byte Format = 1;
+    private const byte FirstFormat = 1;
+    private const byte Format = 2;
     private const int KeyBytes = 10;
-    private const int HeadBytes = 11;
+    private const int GenerationAt = 11;
 
     /// <summary>Is followed by an ID that is unique in the cluster, and by the pop.</summary>
     public static ReadOnlySpan<byte> DeliverName => "shardstore.deliver"u8;
@@ -46,18 +47,35 @@ public static class Deliveries
         return bulk.Slice(digits + 2, (int)Token.Integer(bulk[..digits]));
     }
 
-    internal static ReadOnlySpan<byte> KeyOfRecord(ReadOnlySpan<byte> record) => KeyIn(record[HeadBytes..]);
+    internal static ReadOnlySpan<byte> KeyOfRecord(ReadOnlySpan<byte> record) => KeyIn(record[HeadBytesOf(record[0])..]);
 
     internal static int SlotOf(ReadOnlySpan<byte> recordKey) => BinaryPrimitives.ReadUInt16BigEndian(recordKey);
 
+    /// <summary>Stores a new record, and fills in its generation. A transaction across shards leaves that to the shard.
+    /// </summary>
+    internal static void Store(Keyspace keys, ReadOnlySpan<byte> recordKey, Span<byte> record, long expireAtMs)
+    {
+        if (record[0] != FirstFormat && keys.Transaction is null)
+        {
+            if (keys.Buffer.TryRead(KeySpace.Delivery, recordKey, keys.Record))
+                Remove(keys, recordKey, keys.Record.Value);
+            using var selection = keys.Select(record[2] >> 1);
+            var id = BinaryPrimitives.ReadUInt64BigEndian(recordKey[2..]);
+            var generation = PendingPops.Add(keys, KeyOfRecord(record), id);
+            BinaryPrimitives.WriteUInt64LittleEndian(record[GenerationAt..], generation);
+        }
+        keys.PutRecord(KeySpace.Delivery, recordKey, record, expireAtMs);
+    }
+
     /// <summary>Puts back the elements of the record that was read last, and deletes it. They are dropped if their key
-    /// would have expired by now, or has been given another type.</summary>
+    /// has been deleted, would have expired by now, or has been given another type.</summary>
     internal static void Requeue(ShardContext context, ReadOnlySpan<byte> recordKey)
     {
         var keys = context.Keys;
         keys.Budget.Charge(keys.Record.Value.Length);
         var record = keys.Record.Value.ToArray();
-        keys.DeleteRecord(KeySpace.Delivery, recordKey);
+        if (!Remove(keys, recordKey, record))
+            return;
         var (type, expireAtMs) = ((KeyType)record[1], BinaryPrimitives.ReadInt64LittleEndian(record.AsSpan(3)));
         var key = KeyOfRecord(record);
         using var selection = keys.Select(record[2] >> 1);
@@ -78,7 +96,10 @@ public static class Deliveries
     internal static bool Follow(Keyspace keys, DatabaseChange change)
     {
         var (stored, anyRemain) = (new RecordBuffer(), false);
-        foreach (var (recordKey, _) in FoundRecords.In(keys.Store, KeySpace.Delivery))
+        var found = FoundRecords.In(keys.Store, KeySpace.Delivery)
+            .ToLookup(static each => PendingPops.IsKey(each.Key), static each => each.Key);
+        PendingPops.Follow(keys, found[true], change);
+        foreach (var recordKey in found[false])
         {
             keys.Buffer.TryRead(KeySpace.Delivery, recordKey, stored);
             var database = change.PartnerOf(stored.Value[2] >> 1);
@@ -95,6 +116,17 @@ public static class Deliveries
             }
         }
         return anyRemain;
+    }
+
+    private static int HeadBytesOf(byte format) => format == FirstFormat ? GenerationAt : GenerationAt + sizeof(ulong);
+
+    /// <summary>Deletes a record, and returns false if its delivery had been canceled.</summary>
+    private static bool Remove(Keyspace keys, ReadOnlySpan<byte> recordKey, ReadOnlySpan<byte> record)
+    {
+        keys.DeleteRecord(KeySpace.Delivery, recordKey);
+        using var selection = keys.Select(record[2] >> 1);
+        return record[0] == FirstFormat || PendingPops.TryRemove(
+            keys, KeyOfRecord(record), BinaryPrimitives.ReadUInt64LittleEndian(record[GenerationAt..]));
     }
 
     private static byte Origin(int database, bool isBack) => (byte)((database << 1) | (isBack ? 1 : 0));
@@ -120,21 +152,24 @@ public static class Deliveries
         var reply = context.Reply.Written[start..];
         if (reply[0] == '-' || BlockingCommand.IsEmpty(reply) || reply.Length > OnceCommand.KeptElementsBytesMax)
             return;
-        var record = context.Scratch(HeadBytes + reply.Length);
-        (record[0], record[1]) = (Format, (byte)plan.Type);
+        var recordKey = RecordKey(KeyIn(reply), arguments[1], stackalloc byte[KeyBytes]);
+        var format = Features.CanceledPops.IsEnabledAt(context.Level) ? Format : FirstFormat;
+        var record = context.Scratch(HeadBytesOf(format) + reply.Length);
+        (record[0], record[1]) = (format, (byte)plan.Type);
         record[2] = Origin(context.Keys.Database, plan.PopsFromBack == true);
         BinaryPrimitives.WriteInt64LittleEndian(record[3..], expireAtMs);
-        reply.CopyTo(record[HeadBytes..]);
-        var recordKey = RecordKey(KeyIn(reply), arguments[1], stackalloc byte[KeyBytes]);
-        context.Keys.PutRecord(KeySpace.Delivery, recordKey, record, context.NowMs + TimeoutMs);
+        record[GenerationAt..HeadBytesOf(format)].Clear();
+        reply.CopyTo(record[HeadBytesOf(format)..]);
+        Store(context.Keys, recordKey, record, context.NowMs + TimeoutMs);
     }
 
     private static void Settle(ShardContext context, ArgumentList arguments, bool isDelivered)
     {
         var recordKey = RecordKey(arguments[1], arguments[2], stackalloc byte[KeyBytes]);
-        if (isDelivered)
-            context.Keys.DeleteRecord(KeySpace.Delivery, recordKey);
-        else if (context.Keys.Buffer.TryRead(KeySpace.Delivery, recordKey, context.Keys.Record))
+        var exists = context.Keys.Buffer.TryRead(KeySpace.Delivery, recordKey, context.Keys.Record);
+        if (exists && isDelivered)
+            Remove(context.Keys, recordKey, context.Keys.Record.Value);
+        else if (exists)
             Requeue(context, recordKey);
         context.Reply.WriteOk();
     }
@@ -180,7 +215,7 @@ public static class Deliveries
     private static List<Range> ElementsIn(ReadOnlySpan<byte> record)
     {
         List<Range> elements = [];
-        for (var at = HeadBytes; at < record.Length;)
+        for (var at = HeadBytesOf(record[0]); at < record.Length;)
         {
             var (type, line) = (record[at], (at + 1)..(at + record[at..].IndexOf((byte)'\r')));
             at = line.End.Value + 2;

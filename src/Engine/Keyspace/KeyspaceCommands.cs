@@ -72,6 +72,8 @@ internal static class KeyspaceCommands
         var count = 0;
         for (var i = 1; i < arguments.Count; i++)
         {
+            // A pop that has emptied a list has also removed its key.
+            PendingPops.Cancel(context.Keys, arguments[i]);
             if (!context.Keys.Delete(arguments[i]))
                 continue;
             count++;
@@ -125,7 +127,8 @@ internal static class KeyspaceCommands
             return;
         }
         CopyLastRead(context, from, to, target);
-        context.Keys.Delete(from);
+        context.Keys.TryRead(from);
+        context.Keys.RemoveLastRead(from);
     }
 
     private static void CopyLastRead(ShardContext context, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, int target)

@@ -35,6 +35,8 @@ internal static class ConditionalCommands
     {
         if (arguments.Count is not (2 or 4))
             throw new CommandException(RespErrorText.WrongArity("delex"));
+        if (arguments.Count == 2)
+            PendingPops.Cancel(context.Keys, arguments[1]);
         var holds = context.Keys.TryRead(arguments[1]);
         if (holds && arguments.Count == 4)
         {

@@ -87,7 +87,12 @@ public sealed record Intent(long Id, int Home, long HomeEpoch, int[] Participant
                 case Change.Put:
                     var space = (KeySpace)changes.Number();
                     var key = changes.Bytes();
-                    keys.PutRecord(space, key, changes.Bytes(), changes.Number(), (KeyType)changes.Number());
+                    var value = changes.Bytes();
+                    var (expireAtMs, type) = (changes.Number(), (KeyType)changes.Number());
+                    if (space == KeySpace.Delivery)
+                        Deliveries.Store(keys, key, value.ToArray(), expireAtMs);
+                    else
+                        keys.PutRecord(space, key, value, expireAtMs, type);
                     if (changes.Number() is > 0 and var abandonedBytes)
                         keys.Abandoned!.Add(CollectionId.OfKey(key), abandonedBytes);
                     break;
