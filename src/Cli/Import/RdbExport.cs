@@ -117,6 +117,12 @@ internal sealed class RdbExport(Stream output, RdbFormat format, bool dropsField
         record = FieldTtls.Convert(record, format, dropsFieldTtls, _nowMs);
         if (!record.ExistsAt(_nowMs))
             return;
+        if (record.Type == RdbType.StreamWithProducers && format == RdbFormat.Valkey)
+        {
+            throw new BackupException(
+                $"Valkey cannot load the state of XADD IDMP in '{Resp.RespErrorText.Show(record.Key.Span)}'; "
+                + "let its IDs expire with the default limits of XCFGSET, or export in the format of Redis");
+        }
         var head = new RdbWriter();
         if (database != _database)
         {

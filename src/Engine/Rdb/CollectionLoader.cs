@@ -98,6 +98,22 @@ internal sealed class CollectionLoader(ReadContext context, Collection collectio
             _group.Assign(new Delivery(id, _consumer, deliveredMs, deliveryCount));
     }
 
+    public override void OnProducerLimits(ulong seconds, ulong count)
+    {
+        if (Features.DumpedProducers.IsEnabledAt(context.Level))
+            new StreamProducers(collection).LoadLimits(seconds, count);
+    }
+
+    public override void OnMessage(ReadOnlySpan<byte> producer, ReadOnlySpan<byte> message, StreamId id)
+    {
+        if (!Features.DumpedProducers.IsEnabledAt(context.Level))
+            return;
+        context.Hold(producer.Length + message.Length);
+        new StreamProducers(collection).Add(
+            MessageNames.HashOfDumped(producer), MessageNames.HashOfDumped(message), id, context.NowMs,
+            new MessageNames(producer, message));
+    }
+
     private void CheckName(ReadOnlySpan<byte> name)
     {
         CollectionRows.CheckSize(name.Length);

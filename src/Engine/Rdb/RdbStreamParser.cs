@@ -36,7 +36,7 @@ internal ref struct RdbStreamParser(RdbType encoding, RdbVisitor visitor, RdbRea
         for (var groups = _reader.ReadLength(); groups > 0; groups--)
             ReadGroup();
         if (encoding >= RdbType.StreamWithProducers)
-            SkipProducers();
+            ReadProducers();
         return _reader;
     }
 
@@ -105,17 +105,14 @@ internal ref struct RdbStreamParser(RdbType encoding, RdbVisitor visitor, RdbRea
     }
 
     /// <summary>The state of XADD's option IDMP: two limits, each producer's recent IDs, and two counters.</summary>
-    private void SkipProducers()
+    private void ReadProducers()
     {
-        _ = (_reader.ReadLength(), _reader.ReadLength());
+        visitor.OnProducerLimits(_reader.ReadLength(), _reader.ReadLength());
         for (var producers = _reader.ReadLength(); producers > 0; producers--)
         {
-            _reader.ReadString();
+            var producer = _reader.ReadString().ToArray();
             for (var ids = _reader.ReadLength(); ids > 0; ids--)
-            {
-                _reader.ReadString();
-                ReadId();
-            }
+                visitor.OnMessage(producer, _reader.ReadString(), ReadId());
         }
         _ = (_reader.ReadLength(), _reader.ReadLength());
     }

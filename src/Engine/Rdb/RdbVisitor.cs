@@ -42,4 +42,10 @@ public class RdbVisitor
 
     /// <summary>A pending entry of the last consumer.</summary>
     public virtual void OnPending(StreamId id, long deliveredMs, long deliveryCount) { }
+
+    /// <summary>For how long a stream remembers the messages of XADD IDMP, and how many for each producer.</summary>
+    public virtual void OnProducerLimits(ulong seconds, ulong count) { }
+
+    /// <summary>A remembered message, and the entry that it has created.</summary>
+    public virtual void OnMessage(ReadOnlySpan<byte> producer, ReadOnlySpan<byte> message, StreamId id) { }
 }

@@ -1,11 +1,15 @@
 namespace ShardStore.Engine;
 
-/// <summary>Serializes a stream as Redis 7.0 does. <see cref="RdbStreamParser"/> describes the format.</summary>
+/// <summary>Serializes a stream as Redis 7.0 does, or as Redis 8.6 does if it has state for XADD IDMP.
+/// <see cref="RdbStreamParser"/> describes the format.</summary>
 internal readonly struct StreamDump(ReadContext context, StreamValue stream, RdbWriter payload)
 {
+    private readonly bool _hasProducers = Features.DumpedProducers.IsEnabledAt(context.Level)
+        && new StreamProducers(stream.Collection).HasState(context.NowMs);
+
     public void Write()
     {
-        payload.WriteByte((byte)RdbType.CountedStream);
+        payload.WriteByte((byte)(_hasProducers ? RdbType.StreamWithProducers : RdbType.CountedStream));
         payload.WriteLength((ulong)stream.BlockCount);
         for (long rank = 0; rank < stream.Count; rank += StreamValue.BlockEntries)
             WriteBlock(rank, Math.Min(StreamValue.BlockEntries, stream.Count - rank));
@@ -19,6 +23,8 @@ internal readonly struct StreamDump(ReadContext context, StreamValue stream, Rdb
             WriteName(stream.Groups.NameAt(rank));
             WriteGroup(ConsumerGroup.At(stream, rank));
         }
+        if (_hasProducers)
+            new StreamProducers(stream.Collection).Dump(context, payload);
     }
 
     /// <summary>The block has no shared field names, so each entry lists its own.</summary>
@@ -66,6 +72,8 @@ internal readonly struct StreamDump(ReadContext context, StreamValue stream, Rdb
             var consumer = rank < first ? new Consumer(stream, Number: 0, SeenMs: 0) : group.ConsumerAt(rank);
             WriteName(rank < first ? [] : group.Consumers.NameAt(rank));
             payload.WriteInt64(consumer.SeenMs);
+            if (_hasProducers)
+                payload.WriteInt64(consumer.ActiveMs);
             for (var (owned, ownedEnd) = Begin(consumer.Owned, released.Count); owned < ownedEnd; owned++)
                 WriteRawId(consumer.Owned.IdAt(owned));
             foreach (var id in released)

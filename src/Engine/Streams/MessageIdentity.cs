@@ -5,7 +5,7 @@ using static ShardStore.Engine.CommandException;
 namespace ShardStore.Engine;
 
 /// <summary>The options IDMP and IDMPAUTO of XADD, as hashes. With IDMPAUTO, the fields identify the message.</summary>
-internal readonly record struct MessageIdentity(UInt128 Producer, UInt128? Message)
+internal readonly record struct MessageIdentity(UInt128 Producer, UInt128? Message, int ProducerAt)
 {
     /// <summary>If the argument is one of these options, moves on to its last value.</summary>
     public static bool TryParse(ArgumentList arguments, ref int at, ref MessageIdentity? identity)
@@ -18,9 +18,14 @@ internal readonly record struct MessageIdentity(UInt128 Producer, UInt128? Messa
             : "ERR syntax error, IDMPAUTO requires a non-empty producer ID");
         ThrowIf(arguments[at + values].IsEmpty, "ERR syntax error, IDMP requires a non-empty idempotent ID");
         identity = new(
-            XxHash128.HashToUInt128(arguments[++at]), values == 2 ? XxHash128.HashToUInt128(arguments[++at]) : null);
+            XxHash128.HashToUInt128(arguments[at + 1]),
+            values == 2 ? XxHash128.HashToUInt128(arguments[at + 2]) : null, at + 1);
+        at += values;
         return true;
     }
+
+    public MessageNames NamesIn(ArgumentList arguments) =>
+        new(arguments[ProducerAt], Message is null ? [] : arguments[ProducerAt + 1]);
 
     /// <summary>The order of the fields does not matter.</summary>
     public UInt128 MessageOf(ArgumentList fields)

@@ -58,7 +58,10 @@ internal static class StreamCommands
             "ERR The ID specified in XADD is equal or smaller than the target stream top item");
         stream.Append(lowest > stream.LastId ? lowest : stream.LastId.Next, fields);
         if (identity is not null)
-            producers.Add(identity.Value.Producer, message, stream.LastId, context.NowMs);
+        {
+            var names = Features.DumpedProducers.IsEnabledAt(context.Level) ? identity.Value.NamesIn(arguments) : new();
+            producers.Add(identity.Value.Producer, message, stream.LastId, context.NowMs, names);
+        }
         var trimmed = trim.Apply(stream);
         stream.Save(arguments[1], "xadd"u8);
         if (trimmed > 0)
