@@ -95,6 +95,46 @@ public sealed class DatabaseRuleTests : IAsyncLifetime
     }
 
     [Fact]
+    public void The_keys_of_other_databases_are_not_counted()
+    {
+        _admin.Pipeline("mset {a}1 1 {a}2 2", "select 1", "set a 1");
+        Assert.Contains("db0:keys=2", _admin.Call("info keyspace"));
+        Assert.Matches("# Keyspace\\s+db1:keys=1,[^:]*$", _client.Call("info keyspace"));
+        Assert.Matches("\"keys.count\"\\W+1\\b", _client.Call("memory stats"));
+        Assert.DoesNotContain("db0", _client.Pipeline("multi", "info", "exec")[^1]);
+        _client.Call("select 1");
+        Assert.All(
+            ["cluster slot-stats slotsrange 0 16383", "shardstore.hash a", "save", "bgsave"],
+            line => Assert.Equal(NoDatabase, _client.Call(line)));
+
+        Change("(+ping alldbs)");
+        Assert.DoesNotContain("db0", _client.Call("info keyspace"));
+        Change("(+info db=0)");
+        Assert.Contains("db0:keys=2", _client.Call("info keyspace"));
+    }
+
+    [Fact]
+    public async Task The_channels_that_the_user_may_not_use_are_not_listed()
+    {
+        using var subscriber = await _cluster.ConnectAsync();
+        subscriber.Pipeline("subscribe app:news", "subscribe shop:news");
+        Change("resetchannels &app:*");
+
+        Assert.Equal("""["app:news"]""", _client.Call("pubsub channels"));
+        Assert.Equal("""["shop:news", :0]""", _client.Call("pubsub numsub shop:news"));
+    }
+
+    [Fact]
+    public void Commands_that_read_change_or_stop_the_shared_functions_and_scripts_need_all_databases()
+    {
+        _client.Call("select 1");
+        Assert.All(
+            ["function load replace code", "function delete library", "function flush", "function restore dump",
+                "function kill", "function list", "function dump", "function stats", "script flush", "script kill"],
+            line => Assert.Equal(NoDatabase, _client.Call(line)));
+    }
+
+    [Fact]
     public void A_transaction_is_checked_in_the_databases_that_it_selects()
     {
         Assert.Equal(["+OK", "+QUEUED", "+QUEUED", "[+OK, +OK]"],

@@ -95,7 +95,12 @@ internal sealed class SelectorRights
     /// <summary>The databases that a command uses without naming them.</summary>
     private static DatabaseSet ImpliedDatabases(CommandSpec spec, DatabaseSet selected) => spec.Name switch
     {
-        "flushall" or "monitor" or "sync" or "slowlog|get" or "commandlog|get" => DatabaseSet.All,
+        "flushall" or "monitor" or "sync" or "save" or "bgsave" or "slowlog|get" or "commandlog|get"
+            or "cluster|slot-stats" or "shardstore.hash" => DatabaseSet.All,
+        // All databases share the functions and the scripts.
+        "function|load" or "function|delete" or "function|flush" or "function|restore" or "function|kill"
+            or "function|list" or "function|dump" or "function|stats" or "script|flush" or "script|kill"
+            => DatabaseSet.All,
         "cluster|countkeysinslot" or "cluster|getkeysinslot" => selected,
         "swapdb" or "spublish" or "ssubscribe" or "sunsubscribe" => DatabaseSet.None,
         _ => (spec.Categories & DataCategories) != 0 || spec.Keys.Length > 0 ? selected : DatabaseSet.None,

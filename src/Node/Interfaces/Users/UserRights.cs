@@ -16,7 +16,7 @@ public sealed class UserRights
         _table = table;
         _selectors = [.. user.Selectors.Prepend(user.Root).Select(rules => new SelectorRights(rules, table))];
         HasAll = _selectors.Any(selector => selector.HasAll);
-        MayTrackPrefixes = !user.HasDatabaseRules;
+        HasDatabaseRules = user.HasDatabaseRules;
         AdminRoles = user.Selectors.Aggregate(
             AdminRights.Of(user.Root), (roles, rules) => roles | AdminRights.Of(rules));
     }
@@ -24,8 +24,10 @@ public sealed class UserRights
     /// <summary>Nothing else needs to be asked.</summary>
     public bool HasAll { get; }
 
+    public bool HasDatabaseRules { get; }
+
     /// <summary>Tracking knows a key only by its name, so a broadcast reveals the keys of all databases.</summary>
-    public bool MayTrackPrefixes { get; }
+    public bool MayTrackPrefixes => !HasDatabaseRules;
 
     public AdminRoles AdminRoles { get; }
 
@@ -73,6 +75,18 @@ public sealed class UserRights
         foreach (var selector in _selectors)
         {
             if (selector.HasAllKeys && selector.Databases.Covers(databases))
+                return true;
+        }
+        return false;
+    }
+
+    /// <summary>Whether the reply of this command may count the keys of a database.</summary>
+    public bool MayCount(CommandSpec spec, ArgumentList arguments, int database)
+    {
+        var counted = DatabaseSet.Of(database);
+        foreach (var selector in _selectors)
+        {
+            if (selector.Databases.Covers(counted) && selector.Check(spec, arguments, counted).IsNone)
                 return true;
         }
         return false;

@@ -46,10 +46,12 @@ internal sealed class UserEndpoints(UserDirectory users)
         foreach (var word in name.Split('|'))
             command.Add(Encoding.ASCII.GetBytes(word));
         var rights = users.Accounts.Find(caller.Name)?.Rights ?? UserRights.None;
-        if (rights.Check(AllCommands.Table.Resolve(command.List)!, command.List).IsNone)
+        var refusal = rights.Check(AllCommands.Table.Resolve(command.List)!, command.List);
+        if (refusal.IsNone)
             return;
+        var missing = refusal.Kind == RefusalKind.Database ? "alldbs" : $"+{name}";
         throw new AdminProblem(StatusCodes.Status403Forbidden, "role", "Permission missing",
-            $"user '{caller.ShownName}' may not {action}, because it lacks the permission +{name}");
+            $"user '{caller.ShownName}' may not {action}, because it lacks the permission {missing}");
     }
 
     private static User Parse(string name, string? rules)

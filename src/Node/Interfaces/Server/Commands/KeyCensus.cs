@@ -5,21 +5,32 @@ using ShardStore.Storage;
 
 namespace ShardStore.Node.Interfaces.Server.Commands;
 
-/// <summary>Counts the keys of each database for a report, in the shards that the connection's node answers for.
-/// </summary>
+/// <summary>Counts the keys of each database for a report, in the shards that the connection's node answers for. The
+/// databases that the user may not use appear empty.</summary>
 internal static class KeyCensus
 {
     /// <summary>Completes the request after <paramref name="answer"/>.</summary>
     public static void Take(ConnectionSession session, ClientRequest request, Action<DatabaseKeys[]> answer)
     {
-        var command = new RespArguments();
+        var (command, hidden) = (new RespArguments(), HiddenDatabases(session, request));
         command.Add("shardstore.keycount"u8);
         // Clients send INFO when they connect, and monitoring needs it most while a shard is unavailable.
-        new ShardFanOut(session, request, command, (shards, _) => answer(Sum(shards))) { OmitsUnavailable = true }
-            .Start(ShardFanOut.OwnShards(session));
+        new ShardFanOut(session, request, command, (shards, _) => answer(Sum(shards, hidden)))
+        {
+            OmitsUnavailable = true,
+        }.Start(ShardFanOut.OwnShards(session));
     }
 
-    private static DatabaseKeys[] Sum(ShardFanOut shards)
+    private static int[] HiddenDatabases(ConnectionSession session, ClientRequest request)
+    {
+        if (session.Account?.Rights is not { HasDatabaseRules: true } rights)
+            return [];
+        var spec = AllCommands.Table.Resolve(request.Arguments.List)!;
+        return [.. Enumerable.Range(0, Databases.CountMax)
+            .Where(database => !rights.MayCount(spec, request.Arguments.List, database))];
+    }
+
+    private static DatabaseKeys[] Sum(ShardFanOut shards, int[] hidden)
     {
         var databases = new DatabaseKeys[Databases.CountMax];
         foreach (var part in shards.Parts)
@@ -32,6 +43,8 @@ internal static class KeyCensus
             foreach (var (database, (keys, expiring)) in counts.Index())
                 databases[database].Add(keys, expiring, at < reply.Length ? FanOut.ReadNumber(reply, ref at) : 0);
         }
+        foreach (var database in hidden)
+            databases[database] = default;
         return databases;
     }
 }

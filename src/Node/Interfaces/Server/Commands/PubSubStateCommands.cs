@@ -46,7 +46,8 @@ internal static class PubSubStateCommands
         }
         var pattern = request.Arguments.Count == 3 ? request.Arguments[2].ToArray() : [.. "*"u8];
         var names = session.Server.Channels.Names(kind).Union(session.RemoteSubscribers?.Names(kind) ?? [])
-            .Select(Encoding.Latin1.GetBytes).Where(name => Glob.IsMatch(pattern, name)).ToArray();
+            .Select(Encoding.Latin1.GetBytes).Where(name => Glob.IsMatch(pattern, name) && MaySee(session, name))
+            .ToArray();
         request.Reply.WriteArrayHeader(names.Length);
         foreach (var name in names)
             request.Reply.WriteBulk(name);
@@ -61,9 +62,14 @@ internal static class PubSubStateCommands
         {
             var name = Encoding.Latin1.GetString(arguments[i]);
             request.Reply.WriteBulk(arguments[i]);
-            request.Reply.WriteInteger(
-                session.Server.Channels.CountOf(kind, name) + (session.RemoteSubscribers?.CountOf(kind, name) ?? 0));
+            request.Reply.WriteInteger(!MaySee(session, arguments[i]) ? 0
+                : session.Server.Channels.CountOf(kind, name) + (session.RemoteSubscribers?.CountOf(kind, name) ?? 0));
         }
         request.Complete();
     }
+
+    /// <summary>Redis shows every channel to every user, which would reveal one application's names to another.
+    /// </summary>
+    private static bool MaySee(ConnectionSession session, ReadOnlySpan<byte> channel) =>
+        session.Account?.Rights is not { HasDatabaseRules: true } rights || rights.MayListen(channel, isPattern: false);
 }
