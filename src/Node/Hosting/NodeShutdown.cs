@@ -53,6 +53,7 @@ internal static class NodeShutdown
         await LastHandover.RunAsync(node.Loops, node.Clock, node.Logger);
         await node.Tasks.StopAcceptingAsync();
         await node.Resp.StopAsync();
+        await node.Resp.State.Options.Relay!.StopAsync();
     }
 
     /// <summary>Clients come first, because they would otherwise receive errors about the lost peers.</summary>

@@ -5,9 +5,9 @@ namespace ShardStore.Node.Hosting;
 /// <summary>Watches the peers whose failure a node must notice soon although it has no traffic with them. Owned by the
 /// first loop.</summary>
 /// <param name="node">Its members, voters and transport.</param>
-/// <param name="hasCachingClients">Whether clients rely on invalidations from all nodes. Their caches are flushed when
+/// <param name="hasListeners">Whether clients rely on invalidations or messages from all nodes. They are notified when
 /// a connection breaks.</param>
-internal sealed class PeerWatch(MetadataAccess node, Func<bool> hasCachingClients)
+internal sealed class PeerWatch(MetadataAccess node, Func<bool> hasListeners)
 {
     private const long LookMicros = 250_000;
 
@@ -22,7 +22,7 @@ internal sealed class PeerWatch(MetadataAccess node, Func<bool> hasCachingClient
             return;
         _nextMicros = nowMicros + LookMicros;
         var transport = node.Host.Transport;
-        foreach (var member in hasCachingClients() ? node.Routing.Map.Nodes : [])
+        foreach (var member in hasListeners() ? node.Routing.Map.Nodes : [])
             transport.Watch(member.Number);
         // A voter answers whether the metadata can do without another one.
         var voters = node.Meta.Consensus.Members.Voters;

@@ -17,6 +17,35 @@ public sealed class PublishRelayTests
 
     public PublishRelayTests() => _receiver.Board.Subscribe(ChannelKind.Plain, "news", _news);
 
+    [Theory]
+    [InlineData("restarts", true)]
+    [InlineData("stays away", true)]
+    [InlineData("reconnects", false)]
+    [InlineData("stops", false)]
+    public async Task Subscribers_are_disconnected_if_a_node_may_have_lost_messages(string fate, bool isClosed)
+    {
+        (_sender.IsWatching, _receiver.IsWatching) = (true, true);
+        Advance(100);
+        if (fate == "stops")
+            await _sender.Relay.StopAsync();
+        Exchange();
+        SetConnected(false);
+        var later = new Listener();
+        _receiver.Board.Subscribe(ChannelKind.Plain, "news", later);
+
+        if (fate is "restarts" or "reconnects")
+        {
+            SetConnected(true);
+            var sender = fate == "restarts" ? new Side(peer: 2) { IsWatching = true } : _sender;
+            sender.Relay.Tick(1000 * (_nowMs + 100));
+            sender.DeliverTo(_receiver);
+            Assert.Equal(isClosed, _news.IsClosed);
+        }
+        Advance(PublishOutbox.RetentionMs + 100);
+
+        Assert.Equal((isClosed, false), (_news.IsClosed, later.IsClosed));
+    }
+
     [Fact]
     public void A_publisher_is_paused_until_the_other_node_catches_up_and_nothing_is_lost()
     {
@@ -179,7 +208,12 @@ public sealed class PublishRelayTests
         public Side(int peer)
         {
             _peer = peer;
-            Relay = new PublishRelay(this, Board, run => run()) { IsAcknowledged = () => IsAcknowledged, Logger = Log };
+            Relay = new PublishRelay(this, Board, run => run())
+            {
+                IsAcknowledged = () => IsAcknowledged,
+                WatchedNodes = () => IsWatching ? [peer] : [],
+                Logger = Log,
+            };
         }
 
         public ChannelBoard Board { get; } = new();
@@ -187,6 +221,7 @@ public sealed class PublishRelayTests
         public PublishRelay Relay { get; }
         public Queue<byte[]> InFlight { get; } = new();
         public bool IsAcknowledged { get; set; } = true;
+        public bool IsWatching { get; set; }
 
         public void SetConnected(bool isConnected)
         {

@@ -31,6 +31,10 @@ public sealed class ChannelBoard
 
     public IEnumerable<string> Patterns => Volatile.Read(ref _patterns).Keys;
 
+    public IEnumerable<ISubscriber> Subscribers => _plain.Values.Concat(_sharded.Values)
+        .Concat(Volatile.Read(ref _patterns).Values.Select(pattern => pattern.Listeners))
+        .SelectMany(listeners => listeners).Distinct();
+
     public int CountOfPattern(string pattern) =>
         Volatile.Read(ref _patterns).GetValueOrDefault(pattern)?.Listeners.Length ?? 0;
 
@@ -141,9 +145,7 @@ public sealed class ChannelBoard
         return listeners.Count(listener => Receives(listener, kind) && listener.TryDisconnect());
     }
 
-    public int DisconnectAll() => _plain.Values.Concat(_sharded.Values)
-        .Concat(Volatile.Read(ref _patterns).Values.Select(pattern => pattern.Listeners))
-        .SelectMany(listeners => listeners).Count(listener => listener.TryDisconnect());
+    public int DisconnectAll() => Subscribers.Count(listener => listener.TryDisconnect());
 
     /// <summary>Written once for each version of the protocol, however many listen.</summary>
     private static void Send(

@@ -39,7 +39,7 @@ internal sealed class PublishOutbox(int node, IPeerTransport transport)
     // How much of the first unsent record has been sent in fragments.
     private int _fragmentOffset;
 
-    private bool IsEmpty => _sent.Count + _unsent.Count == 0;
+    public bool IsEmpty => _sent.Count + _unsent.Count == 0;
 
     public bool PausesPublishers(long nowMs) => _bytes > BytesTarget && nowMs - _progressMs < PauseMsMax;
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using ShardStore.Node.Network.Transport;
@@ -15,12 +16,18 @@ namespace ShardStore.Node.Shards.Channels;
 public sealed partial class PublishRelay(IPeerTransport transport, ChannelBoard board, Action<Action> post)
 {
     private const long WarningPauseMs = 60_000;
+    private const long WatchPauseMs = 100;
+
+    /// <summary>How long a node that stops waits for its last acknowledgements.</summary>
+    private static readonly TimeSpan s_drainMax = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<int, PublishOutbox> _outboxes = [];
     private readonly ConcurrentDictionary<int, PublishInbox> _inboxes = new();
     private readonly List<Action> _paused = [];
+    private readonly PublisherWatch _watch = new(transport, board);
     private bool _isPosted;
+    private long _nextWatchMs;
     private long _nowMs;
     private long _nextWarningMs;
     private long _droppedCount;
@@ -30,6 +37,9 @@ public sealed partial class PublishRelay(IPeerTransport transport, ChannelBoard 
     /// </summary>
     public Func<bool> IsAcknowledged { get; init; } = () => true;
 
+    /// <summary>The other nodes, once they all take part in the <see cref="PublisherWatch"/>.</summary>
+    public Func<int[]> WatchedNodes { get; init; } = () => [];
+
     /// <summary>The name of a node, for the log.</summary>
     public Func<int, string> NameOf { get; init; } = node => $"node-{node}";
 
@@ -38,7 +48,7 @@ public sealed partial class PublishRelay(IPeerTransport transport, ChannelBoard 
     /// <summary>Messages given up without an acknowledgement, counted once for each node.</summary>
     public long DroppedCount => Interlocked.Read(ref _droppedCount);
 
-    /// <summary>Local subscribers disconnected because another node dropped messages for them.</summary>
+    /// <summary>Local subscribers disconnected because messages for them may have been lost.</summary>
     public long ClosedCount => Interlocked.Read(ref _closedCount);
 
     /// <summary>Copies and queues the message; never blocks. False: the publisher should wait for
@@ -105,6 +115,28 @@ public sealed partial class PublishRelay(IPeerTransport transport, ChannelBoard 
         }
         foreach (var resume in resumed)
             resume();
+        if (_nowMs < _nextWatchMs)
+            return;
+        _nextWatchMs = _nowMs + WatchPauseMs;
+        _watch.Tick(_nowMs, WatchedNodes())?.ForEach(lost => Disconnect(lost.Node, lost.Subscribers));
+    }
+
+    /// <summary>After the node's last client has left: lets the other nodes keep their subscribers.</summary>
+    public async Task StopAsync()
+    {
+        var (waiting, began) = (WatchedNodes().ToList(), Stopwatch.GetTimestamp());
+        while (true)
+        {
+            lock (_gate)
+            {
+                var drained = waiting.FindAll(node => _outboxes.GetValueOrDefault(node)?.IsEmpty != false);
+                drained.ForEach(_watch.ReportStop);
+                waiting.RemoveAll(node => drained.Contains(node) || transport.Link(node) is not { Connected: true });
+            }
+            if (waiting.Count == 0 || Stopwatch.GetElapsedTime(began) > s_drainMax)
+                return;
+            await Task.Delay(1);
+        }
     }
 
     /// <summary>Takes a chunk from another node. One thread at a time for each node.</summary>
@@ -116,20 +148,34 @@ public sealed partial class PublishRelay(IPeerTransport transport, ChannelBoard 
                 _outboxes.GetValueOrDefault(fromNode)?.OnAcknowledged(stream, sequence, _nowMs);
             return;
         }
+        if (_watch.Receive(fromNode, chunk) is { } subscribers)
+        {
+            Disconnect(fromNode, subscribers);
+            return;
+        }
         if (!_inboxes.TryGetValue(fromNode, out var inbox))
             _inboxes[fromNode] = inbox = new PublishInbox(fromNode, transport, board);
-        if (inbox.Receive(chunk) is not (> 0 and var closed))
-            return;
-        Interlocked.Add(ref _closedCount, closed);
-        SubscribersClosed(Logger, closed, NameOf(fromNode));
+        CountClosed(fromNode, inbox.Receive(chunk));
     }
 
     /// <summary>Must be called before the next connection to that node carries anything.</summary>
     public void OnPeerDown(int node)
     {
         _inboxes.GetValueOrDefault(node)?.OnDisconnected();
+        _watch.OnPeerDown(node);
         lock (_gate)
             _outboxes.GetValueOrDefault(node)?.Rewind();
+    }
+
+    private void Disconnect(int node, ISubscriber[] subscribers) =>
+        CountClosed(node, subscribers.Count(static subscriber => subscriber.TryDisconnect()));
+
+    private void CountClosed(int node, int count)
+    {
+        if (count == 0)
+            return;
+        Interlocked.Add(ref _closedCount, count);
+        SubscribersClosed(Logger, count, NameOf(node));
     }
 
     private void Send()
@@ -159,6 +205,6 @@ public sealed partial class PublishRelay(IPeerTransport transport, ChannelBoard 
     private static partial void MessagesDropped(ILogger logger, int count, string node, long total);
 
     [LoggerMessage(121, LogLevel.Warning,
-        "Disconnected {Count} subscribers because messages published on {Node} were lost")]
+        "Disconnected {Count} subscribers because messages published on {Node} may have been lost")]
     private static partial void SubscribersClosed(ILogger logger, int count, string node);
 }

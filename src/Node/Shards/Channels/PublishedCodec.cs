@@ -128,6 +128,12 @@ internal enum PublishMarker : byte
 
     /// <summary>A part of a large record. Releases before 1.3.0 must not be sent any.</summary>
     Fragment = 4,
+
+    /// <summary>Identifies the sender's process, in the place of the stream.</summary>
+    Running = 5,
+
+    /// <summary>That process stops, and the receiver has all its messages.</summary>
+    Stopping = 6,
 }
 
 /// <summary>A published message, or the notice that messages of a channel were lost.</summary>
