@@ -23,6 +23,7 @@ public static class ShardCommands
         ("string", [.. ConditionalCommands.All, BoundedIncrement.Row]),
         ("bitmap", BitCommands.All), ("generic", DumpCommands.All), ("generic", BulkCommands.All),
         ("generic", ExpiryCommands.All), ("generic", KeyspaceCommands.All), ("generic", WholeShardCommands.All),
+        ("generic", SnapshotCommands.All),
         ("generic", OnceCommand.All), ("transactions", [ExecCommand.Row, .. TransactionStep.All]),
         ("scripting", EvalCommands.All), ("scripting", EffectsCommand.All),
         ("hash", HashCommands.All), ("hash", FieldExpiryCommands.All),

@@ -18,6 +18,7 @@ internal readonly record struct DatabaseChange(int Database, int Other)
     /// <summary>Changes the store, which takes too long for an event loop. No write may be pending.</summary>
     public void Store(Keyspace keys)
     {
+        keys.FailSnapshots();
         var hasDeliveries = Deliveries.Follow(keys, this);
         var (outboxes, database) = (keys.Capture?.Outboxes, Database);
         var hasOtherChanges = outboxes?.All.Any(

@@ -48,6 +48,9 @@ public sealed class Keyspace : KeyReader
     /// <summary>Is set only on a replica that has a change stream.</summary>
     internal ChangeCapture? Capture { get; set; }
 
+    /// <summary>Like <see cref="Capture"/>, they hear of each change before it is buffered.</summary>
+    internal ShardSnapshot[] Snapshots { get; set; } = [];
+
     /// <summary>Is set if the records were fetched from several shards.</summary>
     internal TransactionRun? Transaction { get; init; }
 
@@ -123,6 +126,7 @@ public sealed class Keyspace : KeyReader
     /// <summary>On a replica, no write may be pending.</summary>
     internal void ClearNow()
     {
+        FailSnapshots();
         Recorder?.BeforeClear(Version);
         Buffer.Clear(Version);
         Abandoned?.OnClear();
@@ -154,6 +158,7 @@ public sealed class Keyspace : KeyReader
         ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, KeyType type, bool countsAsNew = false)
     {
         Capture?.BeforeChange(Database, key);
+        SaveForSnapshots(Space, key, isDeletion: false);
         NotifyOfPrevious(key, countsAsNew);
         if (Buffer.Exchange(new(Space, RecordTag.Add((byte)type, Version), expireAtMs), key, value, _before))
         {
@@ -168,6 +173,7 @@ public sealed class Keyspace : KeyReader
     {
         if (space.Kind == KeySpace.User)
             Capture?.BeforeChange(space.Database, key);
+        SaveForSnapshots(space, key, isDeletion: false);
         Buffer.Put(space, key, value, expireAtMs, RecordTag.Add((byte)type, Version));
     }
 
@@ -178,6 +184,7 @@ public sealed class Keyspace : KeyReader
             Capture?.BeforeChange(space.Database, key);
             Recorder?.OnDeleted(space.Database, key, Version);
         }
+        SaveForSnapshots(space, key, isDeletion: true);
         Buffer.Delete(space, key, Version);
     }
 
@@ -191,9 +198,18 @@ public sealed class Keyspace : KeyReader
     {
         Capture?.BeforeChange(Database, key);
         Recorder?.OnDeleted(Database, key, RecordTag.VersionOf(Record.Sequence));
+        SaveForSnapshots(Space, key, isDeletion: true);
         Buffer.Delete(Space, key, Version);
         if (Record.Type != KeyType.String)
             Abandon(key, Record);
+    }
+
+    internal void FailSnapshots() => Array.ForEach(Snapshots, static each => each.Fail("it was flushed or swapped"));
+
+    private void SaveForSnapshots(KeySpace space, ReadOnlySpan<byte> key, bool isDeletion)
+    {
+        foreach (var snapshot in Snapshots)
+            snapshot.BeforeChange(space, key, isDeletion);
     }
 
     private void CancelPops(ReadOnlySpan<byte> key, RecordBuffer gone)

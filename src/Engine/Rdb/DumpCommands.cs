@@ -14,6 +14,7 @@ internal static class DumpCommands
     [
         new("dump", 2, CommandFlags.ReadOnly | CommandFlags.Metered, "Serialize a value for RESTORE")
             { Keys = [Key(1, KeyPermissions.Read)], OnKeys = Dump, Level = 1 },
+        // Nodes of release 1.5.0 send this during an upgrade.
         new("shardstore.records", -2, CommandFlags.ReadOnly | CommandFlags.Metered | CommandFlags.Internal)
             { Keys = [KeysFrom(1, KeyPermissions.Read)], OnKeys = DumpRecords, Level = Features.NewerCommands.Level },
         Restoring("restore", "Create a key from a DUMP payload") with { Level = 1 },
@@ -61,7 +62,7 @@ internal static class DumpCommands
 
     /// <summary>Replies with the part of an RDB file for each key, which is empty if the key does not exist. It leaves
     /// out the remaining keys once the reply is large.</summary>
-    private static void DumpRecords(ReadContext context, ArgumentList arguments)
+    internal static void DumpRecords(ReadContext context, ArgumentList arguments)
     {
         var (reply, start, count, record) = (context.Reply, context.Reply.Length, 0, context.Keys.Record);
         while (count + 1 < arguments.Count && reply.Length - start < RecordsBytes)

@@ -171,6 +171,7 @@ public sealed class FormatGateTests
         ["version ChunkCodec 2"] = Features.SealedSegments,
         ["version CompressedFrame 1"] = Features.SealedSegments,
         ["version Deliveries 2"] = Features.CanceledPops,
+        ["command shardstore.snapshot"] = Features.RdbSnapshots,
         ["tag ControlKind 37"] = Features.ClusterPauses,
         ["tag PublishMarker 5"] = Features.LostPublishers,
         ["tag PublishMarker 6"] = Features.LostPublishers,

@@ -87,6 +87,10 @@ internal sealed class ShardLocks(IShardLoop loop, ReplicaGroup group, Action act
         RemoveEnded();
         if (request.Spec is TransactionStep step)
             return step.Kind > StepKind.Prepare || Admits(request, step.Kind, Claim.Of(request.Arguments.List));
+        if (request.Spec.Name == SnapshotCommands.PauseAndBegin)
+            PauseWrites();
+        else if (request.Spec.Name == SnapshotCommands.Resume)
+            ResumeWrites();
         if (request.IsWrite && IsPaused)
             return false;
         if ((Intents.All.Length + _reservations.Count > 0 || IsDraining) && IsBlocked(request))
