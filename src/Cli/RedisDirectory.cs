@@ -82,7 +82,7 @@ internal sealed class RedisDirectory(string root, string dumpName, bool isAppend
             throw new BackupException(
                 $"{DumpPath}: is loaded only by a single node without TLS or files of users; {remedy}");
         }
-        progress.Say($"loading {DumpPath}, which is left as it is and not read again");
+        progress.Say($"loading {DumpPath}, which is not read again");
         Directory.CreateDirectory(LoadingPath);
         DiskFileSystem.Instance.SyncDirectory(root);
         using var life = CancellationTokenSource.CreateLinkedTokenSource(stop);

@@ -21,7 +21,7 @@ internal static class RedisServerSettings
     { DefaultWords = "the stored password, if there is one" };
 
     private static readonly Setting<string> DbFileName = SettingKinds.Path("dbfilename",
-        "RDB file in --dir that is loaded at the first start. It is never written.") with
+        "RDB file in --dir that is loaded at the first start, and that SAVE writes.") with
     { Default = new Parsed<string>("dump.rdb") };
 
     private static readonly Setting<string> AppendOnly = Ignored("appendonly", NoEffect, "yes", "no");
@@ -99,7 +99,10 @@ internal static class RedisServerSettings
         {
             Access = WithPassword(options.Access, redis),
             RedisServer = new RedisServerOptions(
-                [.. s_ignored.Where(each => redis.TryGet(each, out _)).Select(each => each.Name), .. tuning]),
+                [.. s_ignored.Where(each => redis.TryGet(each, out _)).Select(each => each.Name), .. tuning])
+            {
+                SavePath = System.IO.Path.Combine(options.Dir, redis.Get(DbFileName)),
+            },
         };
     }
 

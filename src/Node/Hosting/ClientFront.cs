@@ -35,6 +35,7 @@ internal sealed partial class ClientFront(NodeCore core, ILogger logger)
             },
             Scripts = new ScriptDirectory(core.Metadata, logger),
             Gateway = core.Gateway,
+            Space = core.Hosts.First.Space,
             Tenants = core.Hosts.Tenants,
             KeyUses = core.Eviction.Uses,
         };
@@ -42,6 +43,7 @@ internal sealed partial class ClientFront(NodeCore core, ILogger logger)
         clients.Live.Events.Gate = core.Gateway.HeldMessages;
         core.Health?.Changed += failure => OnHealthChanged(server, failure);
         server.Questions.Connect(core.Metadata);
+        server.ClusterPause.Connect(core.Metadata, core.Hosts.All);
         server.Admission.Connect(core.Metadata);
         JointUseQuery.Serve(core.Questions, () => core.Transactions.JointUses.Read(core.Hosts.First.NowMicros));
         EntryNodeQuery.Serve(
@@ -49,7 +51,8 @@ internal sealed partial class ClientFront(NodeCore core, ILogger logger)
             subnets => server.Subnets.Take(subnets, server.NowMicros));
         core.Hosts.First.Ticked += _ => server.Tick();
         core.Hosts.First.Ticked += new PeerWatch(
-            core.Metadata, () => server.KeyChanges.Tracking.Clients.Any(client => client.IsStandalone)).Tick;
+            core.Metadata,
+            () => !server.Channels.IsEmpty || server.KeyChanges.Tracking.Clients.Any(each => each.IsStandalone)).Tick;
         return server;
     }
 
@@ -83,6 +86,8 @@ internal sealed partial class ClientFront(NodeCore core, ILogger logger)
         var relay = new PublishRelay(core.Hosts.First.Transport, channels, core.Hosts.First.Mailbox.Post)
         {
             IsAcknowledged = () => core.Routing.Map.Level >= CommandLevel.Release12,
+            WatchedNodes = () => Features.LostPublishers.IsEnabledAt(core.Routing.Map.Level)
+                ? [.. core.Routing.Map.Nodes.Select(node => node.Number).Except([core.Routing.SelfNode])] : [],
             NameOf = node => core.Routing.Map.Node(node)?.Name ?? $"node-{node}",
             Logger = logger,
         };

@@ -46,6 +46,7 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
 
     public RespServerOptions Clients => new()
     {
+        SavePath = Path.GetFullPath(options.RedisServer?.SavePath ?? Path.Combine(options.Dir, "dump.rdb")),
         Listen = options.Listen,
         StandaloneListen = options.StandaloneListen,
         StandaloneTlsListen = options.Tls.StandaloneListen,

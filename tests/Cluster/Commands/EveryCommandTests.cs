@@ -124,6 +124,9 @@ public sealed class EveryCommandTests : IAsyncLifetime
         Assert.False(faults.Any(fault => reply.Contains(fault, Ordinal)) && spec.Name != "info", what);
         if (!call.IsValid || route == s_large || (route.IsMulti && spec.Has(CommandFlags.NotQueued)))
             return;
+        // The routes run side by side.
+        if (spec.Name is "save" or "bgsave" && reply.Contains("save already in progress", Ordinal))
+            return;
         if (route.IsFollower && spec.Scope == CommandScope.Shard && spec.Keys.Length > 0
             && (spec.IsWrite || spec.IsScript || route.Before.Length == 0) && !spec.Has(CommandFlags.Internal))
         {

@@ -39,6 +39,20 @@ public sealed class ClientCacheTests(StandaloneNodes nodes)
         });
     }
 
+    [Fact]
+    public async Task The_reply_of_a_blocking_read_is_invalidated()
+    {
+        using var client = await nodes.ConnectToEmptyAsync();
+        client.Pipeline("xadd log 1 f v", "hello 3", "client tracking on");
+
+        client.SendRaw("xread block 0 streams log 0\r\n");
+
+        var received = Enumerable.Range(0, int.MaxValue).Select(_ => client.Read()).Where(each => each != Flush);
+        Assert.Collection(
+            [.. received.Take(2)], reply => Assert.Contains("1-0", reply),
+            push => Assert.Equal(""">["invalidate", ["log"]]""", push));
+    }
+
     [Theory]
     [InlineData(true, "", "{t}read")]
     [InlineData(false, "", "{t}read")]

@@ -43,13 +43,11 @@ public sealed class MaintenanceCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Saves_succeed_at_once_and_settings_are_accepted_if_the_guarantee_covers_them()
+    public void Saves_fail_without_a_directory_and_settings_are_accepted_if_the_guarantee_covers_them()
     {
-        var before = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
         Script.Run(_client, """
-            save -> +OK
-            bgsave -> +Background saving started
-            bgsave schedule -> +Background saving started
+            save -> -ERR this server has no data directory
+            bgsave schedule -> -ERR this server has no data directory
             bgsave now -> -ERR syntax error
             bgrewriteaof -> +Background append only file rewriting started
             config set min-replicas-to-write 1 min-replicas-max-lag 5 appendfsync everysec save "900 1" -> +OK
@@ -57,9 +55,7 @@ public sealed class MaintenanceCommandTests : IAsyncLifetime
             """);
         Assert.EndsWith("2 would need 4 or more replicas of each shard",
             _client.Call("config set min-replicas-to-write 2"));
-        Assert.InRange(long.Parse(_client.Call("lastsave")[1..], provider: null), before, before + 600);
-        var shown = _client.Call("info persistence").Split("rdb_last_save_time:")[1].Split('\r')[0];
-        Assert.InRange(long.Parse(shown, provider: null), before, before + 600);
+        Assert.Contains($"rdb_last_save_time:{_client.Call("lastsave")[1..]}\r", _client.Call("info persistence"));
     }
 
     [Fact]

@@ -60,7 +60,7 @@ internal sealed class LoopEviction
         (KeyCount, ExpiringCount) = stores.Aggregate(
             (0L, 0L), static (sums, store) => (sums.Item1 + store.KeyCount, sums.Item2 + store.ExpiringCount));
         OutdatedBytes = CountOutdatedBytes();
-        if (!_coordinator.IsPressed || !_host.Clock.IsSettled)
+        if (!_coordinator.IsPressed || !_host.Clock.IsSettled || _host.Admission.IsPaused())
             return;
         for (var (left, records) = (_host.Groups.Count, RecordsPerTickMax); left > 0 && records > 0; left--)
         {

@@ -37,6 +37,7 @@ public enum ControlKind : byte
     AwaitCommits = 32,
     ReportChanges = 33,
     HasPeerSecret = 39,
+    PauseClients = 37,
     ReleaseClients = 40,
     ReportTenants = 41,
     HasLightClients = 45,

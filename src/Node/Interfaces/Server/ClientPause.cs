@@ -13,15 +13,18 @@ internal sealed class ClientPause(TimeProvider timers)
 
     public bool IsOn => Volatile.Read(ref _current) is not null;
 
+    /// <summary>The node's keys must not expire or be evicted.</summary>
+    public bool HoldsAllClients => Volatile.Read(ref _current)?.Scope.HoldsClusterPort == true;
+
     /// <summary>As in Redis, a second pause can only make the first one longer or stricter.</summary>
-    public void Begin(long ms, bool holdsReads)
+    public void Begin(long ms, PauseScope scope)
     {
         var length = TimeSpan.FromMilliseconds(Math.Min(ms, TimerMsMax));
         lock (_gate)
         {
             var (old, now) = (_current, timers.GetTimestamp());
             var left = old is null ? TimeSpan.Zero : old.Length - timers.GetElapsedTime(old.BegunAt, now);
-            var pause = new Pause(now, left > length ? left : length, holdsReads || old?.HoldsReads == true);
+            var pause = new Pause(now, left > length ? left : length, scope.Join(old?.Scope ?? default));
             pause.Waiting.AddRange(old?.Waiting ?? []);
             old?.Timer?.Dispose();
             Volatile.Write(ref _current, pause);
@@ -40,7 +43,8 @@ internal sealed class ClientPause(TimeProvider timers)
             : MayWrite(command);
         lock (_gate)
         {
-            if (_current is not { } pause || command.Name == "client|unpause" || !(pause.HoldsReads || mayWrite))
+            if (_current is not { } pause || command.Name == "client|unpause" || !(pause.Scope.HoldsReads || mayWrite)
+                || !(pause.Scope.HoldsClusterPort || session.IsStandalone))
                 return false;
             pause.Waiting.Add(resume);
             return true;
@@ -62,15 +66,22 @@ internal sealed class ClientPause(TimeProvider timers)
         pause.Waiting.ForEach(static resume => resume());
     }
 
-    private sealed class Pause(long begunAt, TimeSpan length, bool holdsReads)
+    private sealed class Pause(long begunAt, TimeSpan length, PauseScope scope)
     {
         public long BegunAt => begunAt;
         public TimeSpan Length => length;
-        public bool HoldsReads => holdsReads;
+        public PauseScope Scope => scope;
 
         /// <summary>At most one for each connection.</summary>
         public List<Action> Waiting { get; } = [];
 
         public ITimer? Timer { get; set; }
     }
+}
+
+/// <summary>What a pause holds back in addition to the writes on the standalone port.</summary>
+internal readonly record struct PauseScope(bool HoldsReads, bool HoldsClusterPort)
+{
+    public PauseScope Join(PauseScope other) =>
+        new(HoldsReads || other.HoldsReads, HoldsClusterPort || other.HoldsClusterPort);
 }

@@ -87,6 +87,9 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
     /// <summary>The number of requests that have been read.</summary>
     public long RequestCount => _requests.StartedCount;
 
+    /// <summary>On another thread, it may be too low.</summary>
+    public long AnsweredCount => _requests.AnsweredCount;
+
     /// <summary>It has sent requests lately, and neither a blocking command, a pause, its tenant's quota nor its own
     /// reading holds them up. Loop only.</summary>
     public bool IsActive => (_quietChecks < IdleChecks || _isPaused) && !IsAborted && !Session.IsHeld && !_isThrottled

@@ -7,6 +7,7 @@ using ShardStore.Node.Interfaces.Users;
 using ShardStore.Node.Network.Clocks;
 using ShardStore.Node.Network.Tls;
 using ShardStore.Node.Shards.Channels;
+using ShardStore.Node.Shards.Replication;
 using ShardStore.Node.Shards.Requests;
 using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Node.Shards.Tenants;
@@ -34,6 +35,11 @@ public sealed record RespServerOptions
     public KeyUses? KeyUses { get; init; }
 
     public ClusterParameters? ClusterParameters { get; init; }
+
+    /// <summary>The full path of the file that SAVE writes.</summary>
+    public string? SavePath { get; init; }
+
+    public IDiskSpace Space { get; init; } = AmpleSpace.Instance;
 
     /// <summary>Password of the default user; null = none needed.</summary>
     public string? Password { get; init; }

@@ -10,6 +10,7 @@ using ShardStore.Node.Interfaces.Server.Admission;
 using ShardStore.Node.Interfaces.Server.Blocking;
 using ShardStore.Node.Interfaces.Server.Commands;
 using ShardStore.Node.Interfaces.Server.Scripting;
+using ShardStore.Node.Interfaces.Server.Snapshots;
 using ShardStore.Node.Interfaces.Server.Standalone;
 using ShardStore.Node.Interfaces.Users;
 using ShardStore.Node.Network.Clocks;
@@ -47,6 +48,7 @@ public sealed class ServerState
         if (options.Gateway is { } gateway)
             (gateway.Hooks, Interests) = (new ForwardingHooks(this), new PeerInterests(this, gateway.Messenger));
         (Memory, Pause) = (new ClientMemory(options.Limits), new ClientPause(options.Timers));
+        (Saves, ClusterPause) = (new RdbSaves(this), new ClusterPause(this));
         Admission = new NodeAdmission(options, cluster);
         Users.Accounts.Changed += () =>
         {
@@ -85,6 +87,8 @@ public sealed class ServerState
     internal MoveNotices Moves { get; }
     internal Monitors Monitors { get; }
     internal ClientPause Pause { get; }
+    internal ClusterPause ClusterPause { get; }
+    internal RdbSaves Saves { get; }
     internal PeerInterests? Interests { get; }
     internal Strangers Strangers { get; } = new();
     internal ConnectionRegistry Connections { get; } = new();

@@ -24,6 +24,9 @@ public sealed class WriteAdmission(IDiskSpace space, MemoryLimit memory, IClock 
     /// <summary>Other nodes that said that their disk is nearly full.</summary>
     public IReadOnlySet<int> LowNodes { get; set; } = new HashSet<int>();
 
+    /// <summary>Whether CLIENT PAUSE keeps this node from deleting keys on its own.</summary>
+    public Func<bool> IsPaused { get; set; } = static () => false;
+
     public DatabaseQuotas Quotas { get; set; } = DatabaseQuotas.None;
 
     /// <summary>The limits of the node with the least memory, which must be able to apply every write.</summary>

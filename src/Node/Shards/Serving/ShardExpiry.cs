@@ -51,7 +51,7 @@ internal sealed class ShardExpiry(IShardLoop loop, ReplicaGroup group, ShardRepl
     {
         (_postponed, _hasBacklog) = (0, false);
         var timeMs = shard.Commands.TimeAt(loop.Clock.WallMs);
-        if (shard.Store.EarliestExpiryMs > timeMs)
+        if (shard.Store.EarliestExpiryMs > timeMs || loop.Admission.IsPaused())
             return;
         var deliveryDelayMs = Outages.DeliveryDelayMs(loop.NowMicros);
         if (shard.Store.IsInMemory)

@@ -1,6 +1,7 @@
 using System.Text;
 using ShardStore.Engine;
 using ShardStore.Node.Coordination.Forwarding;
+using ShardStore.Node.Interfaces.Server.Tracking;
 using ShardStore.Node.Shards.Requests;
 using ShardStore.Node.Shards.Routing;
 using ShardStore.Resp;
@@ -33,6 +34,7 @@ internal sealed class BlockedCall : IRequestOwner
     private readonly long _startedMicros;
     private readonly long _deliveryId;
     private readonly KeyWait[] _waits;
+    private readonly ClientTracking? _tracking;
     private RespArguments _arguments;
     private volatile ITimer? _timer;
     private Delivery? _delivery;
@@ -50,6 +52,7 @@ internal sealed class BlockedCall : IRequestOwner
         _deliveryId = session.Server.Options.Random.NextInt64();
         _attempt = new ClientRequest(this);
         _waits = new KeyWait[plan.KeyCount];
+        _tracking = !request.IsWrite && session.Tracking is { CoversNextCommand: true } ? session.Tracking : null;
         if (NeedsConfirmation)
             session.TrackDeliveries();
     }
@@ -76,6 +79,9 @@ internal sealed class BlockedCall : IRequestOwner
 
     /// <summary>Something has happened since the current step began.</summary>
     public bool WasWoken { get; set; }
+
+    /// <summary>Its next attempt waits for the end of CLIENT PAUSE.</summary>
+    public bool IsPaused { get; private set; }
 
     /// <summary>The outcome of an attempt matters even after the client has left.</summary>
     public bool IsGone => false;
@@ -296,6 +302,11 @@ internal sealed class BlockedCall : IRequestOwner
 
     private void Retry(bool isLast)
     {
+        var pause = _session.Server.Pause;
+        IsPaused = pause.IsOn;
+        if (IsPaused && pause.TryHold(_session, _request.Spec, Continue))
+            return;
+        IsPaused = false;
         var isMarked = _plan.GroupAt > 0 && Features.ConsumerActivity.IsEnabledAt(_session.Server.Cluster.Map.Level);
         PrepareAttempt(isMarked ? AttemptArguments.AsGroupRetry(_arguments.List, _plan) : _arguments, isLast);
         // The user may have lost a permission during the wait.
@@ -347,7 +358,10 @@ internal sealed class BlockedCall : IRequestOwner
         _timer?.Dispose();
         Clients.Remove(this);
         foreach (var wait in _waits)
+        {
             _session.Server.Awaited.Leave(wait);
+            _tracking?.InvalidateAfterReply(wait.Key);
+        }
         _request.TakeResultOf(_attempt);
         _request.Options.IsNoTouch = _attempt.Options.IsNoTouch;
         // The wait makes neither the command slow nor the connection idle.

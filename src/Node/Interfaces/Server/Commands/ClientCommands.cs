@@ -189,14 +189,21 @@ internal static class ClientCommands
             request.Fail(error);
             return;
         }
-        session.Server.Pause.Begin(Token.Integer(arguments[2]), holdsReads);
-        ConnectionCommands.Ok(request);
+        var pausing = session.Server.ClusterPause.BeginAsync(
+            Token.Integer(arguments[2]), holdsReads, session.IsStandalone);
+        ReplyAfter(session, request, pausing);
     }
 
-    private static void Unpause(ConnectionSession session, ClientRequest request)
+    private static void Unpause(ConnectionSession session, ClientRequest request) =>
+        ReplyAfter(session, request, session.Server.ClusterPause.EndAsync());
+
+    /// <summary>A transaction cannot wait for the other nodes.</summary>
+    private static void ReplyAfter(ConnectionSession session, ClientRequest request, Task<string?> change)
     {
-        session.Server.Pause.End();
-        ConnectionCommands.Ok(request);
+        if (request.IsDetached)
+            ConnectionCommands.Ok(request);
+        else
+            BackgroundCommand.Run(session, request, () => change, () => ConnectionCommands.Ok(request));
     }
 
     private static void SetSwitch(ClientRequest request, Action<bool> set)

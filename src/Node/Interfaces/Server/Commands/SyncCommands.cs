@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using ShardStore.Engine;
+using ShardStore.Node.Interfaces.Server.Snapshots;
 using ShardStore.Node.Shards.Requests;
 using static ShardStore.Node.Interfaces.Server.Commands.ServerCommand;
 
@@ -40,23 +41,29 @@ internal static class SyncCommands
 
     private static void Start(ConnectionSession session, ClientRequest request)
     {
+        var transfer = new RdbTransfer(session);
         var error = !s_transfers.TryGetValue(session, out _) ? OnlyFiles
-            : !Features.NewerCommands.IsEnabledAt(session.Map.Level)
-                ? $"ERR 'sync' {CommandLevel.Requirement(Features.NewerCommands.Level)}"
-            : TryBegin(session, request) ? null : "ERR this node is already sending an RDB file; try again later";
-        if (error is null)
-            session.Hold();
-        else
+            : RdbSnapshot.Refuse(session, Sync)
+                ?? (TryBegin(session, transfer) ? null : "ERR this node is already sending an RDB file; try later");
+        if (error is not null)
+        {
             request.Fail(error);
+            return;
+        }
+        BackgroundCommand.Run(session, request, () => Task.Run(transfer.SendAsync), () =>
+        {
+            request.Connection.IsSilent = request.Connection.ClosesConnection = true;
+            request.Complete();
+        });
     }
 
-    private static bool TryBegin(ConnectionSession session, ClientRequest request)
+    private static bool TryBegin(ConnectionSession session, RdbTransfer transfer)
     {
         lock (s_transfers)
         {
             if (s_transfers.Any(each => each.Key.Server == session.Server && each.Value is { IsOver: false }))
                 return false;
-            s_transfers.AddOrUpdate(session, new RdbTransfer(session, request));
+            s_transfers.AddOrUpdate(session, transfer);
             return true;
         }
     }

@@ -54,6 +54,9 @@ internal sealed class ClientTracking(RespConnection connection, TrackingMode mod
     /// <summary>CLIENT CACHING was sent for the next command or transaction.</summary>
     public bool IsOpted { get; set; }
 
+    public bool CoversNextCommand =>
+        mode is not (TrackingMode.OptIn or TrackingMode.OptOut) || IsOpted == (mode == TrackingMode.OptIn);
+
     public bool IsActive => _connection is not null;
     public bool HasPending => Volatile.Read(ref _pendingBytes) > 0;
 
@@ -83,7 +86,7 @@ internal sealed class ClientTracking(RespConnection connection, TrackingMode mod
     public void Track(ClientRequest request)
     {
         request.Writer = Writer;
-        if (mode is TrackingMode.OptIn or TrackingMode.OptOut && IsOpted != (mode == TrackingMode.OptIn))
+        if (!CoversNextCommand)
             return;
         if (request.Script is ClientScriptCall call && BeginRead(request))
             call.Reads = new ScriptReads(_connection!.Session.Server.KeyChanges.Tracking, this, request);
@@ -93,6 +96,17 @@ internal sealed class ClientTracking(RespConnection connection, TrackingMode mod
                 if (!spec.IsWrite && spec.IsListed)
                     state.Client.Track(state.Request, key);
             });
+    }
+
+    /// <summary>For a blocking read that is about to be answered. Tracking it like another read would hold back all
+    /// invalidations for as long as it waits, so the client is kept from caching its reply instead.</summary>
+    public void InvalidateAfterReply(byte[] key)
+    {
+        if (_connection is not { } own
+            || (mode == TrackingMode.Broadcast && !Array.Exists(Prefixes, prefix => key.AsSpan().StartsWith(prefix))))
+            return;
+        Interlocked.Exchange(ref _lastRead, own.RequestCount);
+        Enqueue(key);
     }
 
     public bool Wants(ChangeSource source, ReadOnlySpan<byte> key) =>
