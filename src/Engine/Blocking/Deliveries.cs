@@ -47,7 +47,8 @@ public static class Deliveries
         return bulk.Slice(digits + 2, (int)Token.Integer(bulk[..digits]));
     }
 
-    internal static ReadOnlySpan<byte> KeyOfRecord(ReadOnlySpan<byte> record) => KeyIn(record[HeadBytesOf(record[0])..]);
+    internal static ReadOnlySpan<byte> KeyOfRecord(ReadOnlySpan<byte> record) =>
+        KeyIn(record[HeadBytesOf(record[0])..]);
 
     internal static int SlotOf(ReadOnlySpan<byte> recordKey) => BinaryPrimitives.ReadUInt16BigEndian(recordKey);
 

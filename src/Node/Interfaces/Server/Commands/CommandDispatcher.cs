@@ -29,7 +29,8 @@ internal static class CommandDispatcher
         {
             "exec" => session.Transaction.HasWatches || PublishesAtOnce(session.Transaction.Queue),
             "publish" or "spublish" => !session.Transaction.IsOpen,
-            var name => name is "subscribe" or "psubscribe" or "ssubscribe" or "monitor" or "save" or "bgsave" or "sync",
+            var name => name is "subscribe" or "psubscribe" or "ssubscribe" or "monitor"
+                or "save" or "bgsave" or "sync",
         });
 
     /// <summary><paramref name="named"/> is the row that the first argument names, if there is one. A valid
