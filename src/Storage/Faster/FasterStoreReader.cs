@@ -6,7 +6,9 @@ using ShardStore.Storage.Files;
 namespace ShardStore.Storage.Faster;
 
 /// <summary>Records of clients for another thread than the store's: what <see cref="ShardRecords"/> reads, with every
-/// check made on a copy.</summary>
+/// check made on a copy. It has no FASTER session, because FASTER's epoch protection lacks the barriers that ARM64
+/// needs, and could let a session read a page that is being freed. Instead, it reads only through arrays, which stay
+/// valid, and checks afterward that they were not reused.</summary>
 internal sealed class FasterStoreReader(ShardLog log, FasterKeyValueStore store) : IStoreReader
 {
     /// <summary>A page of a collection has about 1 KiB, so its bytes can be loaded together with its header.</summary>
@@ -70,7 +72,7 @@ internal sealed class FasterStoreReader(ShardLog log, FasterKeyValueStore store)
         CpuCache.Prefetch(Unsafe.AsPointer(ref record), LogMemory.PrefetchedLines);
     }
 
-    public void Dispose() => _reader.Dispose();
+    public void Dispose() => _reader.Close();
 
     private StoreRead Touch(KeySpace space, ReadOnlySpan<byte> key, bool mayWait)
     {
@@ -86,58 +88,78 @@ internal sealed class FasterStoreReader(ShardLog log, FasterKeyValueStore store)
         return read != StoreRead.Found || _copy.TryCheck(storedKey, out header) ? read : StoreRead.Unsure;
     }
 
-    /// <summary>A record is usually the newest of its hash chain. It is then copied without a FASTER session, which
-    /// costs more than the copy.</summary>
     private StoreRead Copy(ReadOnlySpan<byte> storedKey, bool mayWait)
     {
-        long address = log.Index.PeekHeadOf(HashIndex.HashOf(storedKey));
-        StoreRead read = address >= log.HeadAddress ? CopyResident(address, storedKey)
-            : address >= log.BeginAddress ? CopyFromDisk(address, storedKey, mayWait)
-            : StoreRead.Unsure;
-        if (read == StoreRead.Unsure || IsClosed || log.Device.HasFailed)
-            return _reader.TryFind(storedKey, _copy, mayWait);
+        if (IsClosed)
+            return StoreRead.Unsure;
         _reader.CountRead();
-        return read;
+        var (index, begin) = (log.Index, log.BeginAddress);
+        Volatile.ReadBarrier();
+        long address = index.PeekHeadOf(HashIndex.HashOf(storedKey));
+        Volatile.ReadBarrier();
+        StoreRead? read = null;
+        while (read is null && address >= begin)
+        {
+            read = address >= log.HeadAddress
+                ? CopyResident(ref address, storedKey) : CopyFromDisk(ref address, storedKey, mayWait);
+        }
+        Volatile.ReadBarrier();
+        if (IsClosed || log.Device.HasFailed || index != log.Index)
+            return StoreRead.Unsure;
+        // A record may have been moved from before the new begin to the end after its place was looked up.
+        return read ?? (begin == log.BeginAddress ? StoreRead.Missing : StoreRead.Unsure);
     }
 
     /// <summary>The head address passes a page before that page is reused, so checking it afterward makes the copy
-    /// valid.</summary>
-    private unsafe StoreRead CopyResident(long address, ReadOnlySpan<byte> storedKey)
+    /// valid. Returns null if the search continues at <paramref name="address"/>.</summary>
+    private unsafe StoreRead? CopyResident(ref long address, ReadOnlySpan<byte> storedKey)
     {
-        Volatile.ReadBarrier();
         ReadOnlySpan<byte> page = log.Pages.PeekFrom(address);
         if (storedKey[0] == (byte)KeySpace.Page)
             CpuCache.Prefetch(Unsafe.AsPointer(ref MemoryMarshal.GetReference(page)), TreePageLines);
-        if (RawRecord.TryParse(page, address, out RawRecord record) > page.Length || !TryTake(record, storedKey))
-            return StoreRead.Unsure;
+        StoreRead? read = RawRecord.TryParse(page, address, out RawRecord record) > page.Length
+            ? StoreRead.Unsure : Examine(record, storedKey);
         Volatile.ReadBarrier();
-        return address >= Math.Max(log.HeadAddress, log.BeginAddress) ? StoreRead.Found : StoreRead.Unsure;
+        if (address < log.HeadAddress)
+            return null;
+        address = record.Info.PreviousAddress;
+        return read;
     }
 
-    /// <summary>Each read reveals more of the record's length.</summary>
-    private StoreRead CopyFromDisk(long address, ReadOnlySpan<byte> storedKey, bool mayWait)
+    /// <summary>The same for a record on disk. Each read reveals more of its length.</summary>
+    private StoreRead? CopyFromDisk(ref long address, ReadOnlySpan<byte> storedKey, bool mayWait)
     {
         long bytesMax = log.Shape.PageBytes - (address % log.Shape.PageBytes);
-        StoreRead? read = null;
-        for (long needed = Math.Min(FirstReadBytes, bytesMax); read is null && needed <= bytesMax;)
+        for (long needed = Math.Min(FirstReadBytes, bytesMax); needed <= bytesMax;)
         {
             byte[] buffer = ArrayPool<byte>.Shared.Rent((int)needed);
-            Span<byte> bytes = buffer.AsSpan(0, (int)needed);
-            if (!log.Device.TryReadBeside(address, bytes, mayWait))
-                read = mayWait ? StoreRead.Unsure : StoreRead.Slow;
-            else if ((needed = RawRecord.TryParse(bytes, address, out RawRecord record)) <= bytes.Length)
-                read = TryTake(record, storedKey) ? StoreRead.Found : StoreRead.Unsure;
-            ArrayPool<byte>.Shared.Return(buffer);
+            try
+            {
+                Span<byte> bytes = buffer.AsSpan(0, (int)needed);
+                if (!log.Device.TryReadBeside(address, bytes, mayWait))
+                    return mayWait ? StoreRead.Unsure : StoreRead.Slow;
+                if ((needed = RawRecord.TryParse(bytes, address, out RawRecord record)) > bytes.Length)
+                    continue;
+                address = record.Info.PreviousAddress;
+                return Examine(record, storedKey);
+            }
+            finally
+            {
+                ArrayPool<byte>.Shared.Return(buffer);
+            }
         }
-        return read ?? StoreRead.Unsure;
+        return StoreRead.Unsure;
     }
 
-    private bool TryTake(in RawRecord record, ReadOnlySpan<byte> storedKey)
+    /// <summary>Returns null if the record belongs to another key of the hash chain.</summary>
+    private StoreRead? Examine(in RawRecord record, ReadOnlySpan<byte> storedKey)
     {
-        if (record.Info.Invalid || record.Info.Tombstone || !record.Key.SequenceEqual(storedKey))
-            return false;
+        if (!record.Key.SequenceEqual(storedKey))
+            return record.Info.PreviousAddress < record.Address ? null : StoreRead.Unsure;
+        if (record.Info.Invalid || record.Info.Tombstone)
+            return record.Info.Invalid ? StoreRead.Unsure : StoreRead.Missing;
         _copy.Take(record.Value);
-        return true;
+        return StoreRead.Found;
     }
 
     private StoreRead ReadParts(ReadOnlySpan<byte> key, in RecordHeader head, RecordBuffer into, bool mayWait)

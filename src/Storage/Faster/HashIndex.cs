@@ -159,13 +159,19 @@ internal sealed unsafe class HashIndex
         return 0;
     }
 
-    /// <summary>The same for another thread. It must not follow links, so it returns 0 for an overflow entry.</summary>
+    /// <summary>The same for another thread. If the index has been released meanwhile, the result may wrongly be 0.
+    /// </summary>
     public long PeekHeadOf(long hash)
     {
         long head = 0;
-        foreach (long entry in new ReadOnlySpan<long>(Bucket(BucketOf(hash)), EntriesPerBucket))
-            head = Math.Max(head, entry >>> TagShift == hash >>> HashToTagShift ? entry : 0);
-        GC.KeepAlive(_memory);
+        for (long* bucket = Bucket(BucketOf(hash)); bucket != null; bucket = OverflowOf(bucket))
+        {
+            foreach (long entry in new ReadOnlySpan<long>(bucket, EntriesPerBucket))
+                head = Math.Max(head, entry >>> TagShift == hash >>> HashToTagShift ? entry : 0);
+            if (head != 0)
+                break;
+        }
+        GC.KeepAlive(this);
         return head & AddressMask;
     }
 
@@ -211,7 +217,7 @@ internal sealed unsafe class HashIndex
 
     private long* OverflowOf(long* bucket)
     {
-        long number = bucket[EntriesPerBucket] & AddressMask;
+        long number = Volatile.Read(ref bucket[EntriesPerBucket]) & AddressMask;
         return number == 0 ? null : (long*)(_blocks[number >> 16] + ((number & 0xFFFF) * BucketBytes));
     }
 

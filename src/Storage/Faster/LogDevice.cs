@@ -89,17 +89,13 @@ internal sealed class LogDevice(string directory, int pageBytes, long segmentByt
     /// <summary>Waits for the writes under way: they read FASTER's memory, which must not go before them.</summary>
     public void Drain() => _writes.WaitUntilEmpty();
 
-    /// <summary>Reads at once: the caller, the store's own thread, waits for the record anyway. A reader does so a
-    /// little later.</summary>
+    /// <summary>Reads at once: the caller, the store's own thread, waits for the record anyway.</summary>
     public override void ReadAsync(int segmentId, ulong sourceAddress, nint destinationAddress, uint readLength,
         DeviceIOCompletionCallback callback, object context)
     {
         long address = (segmentId * SegmentSize) + (long)sourceAddress;
         DiskRead read = new(address, destinationAddress, (int)readLength, callback, context);
-        if (DeferredRead.Current is not { } reader)
-            Complete(read);
-        else
-            reader.Keep(read);
+        Complete(read);
     }
 
     /// <summary>For threads beside the store's own. A segment that has gone is no failure: its records have moved.

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using FASTER.core;
 
 namespace ShardStore.Storage.Faster;
 
@@ -13,9 +12,6 @@ internal sealed class RecordCopy
     private int _start;
     private int _headBytes;
     private int _valueBytes;
-
-    /// <summary>Of a read that had to wait for the disk.</summary>
-    public Status Status { get; set; }
 
     /// <summary>The next record is a whole one or a head.</summary>
     public void Begin(RecordBuffer into) => Begin(into, RecordCodec.FormatWhole, 0);
@@ -59,6 +55,5 @@ internal sealed class RecordCopy
         _start = start;
         _headBytes = 0;
         _valueBytes = 0;
-        Status = default;
     }
 }

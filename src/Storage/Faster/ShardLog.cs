@@ -44,7 +44,6 @@ internal sealed class ShardLog : IDisposable
         Pages = new LogPages(_faster, shape.PageBytes);
         _resident = new ResidentRecords(_faster.Log, Pages);
         Memory = new LogMemory(this, Pages, budget);
-        Readers = new LogReaders(_faster, _device);
         _session = _faster.For(new KeyValueFunctions(_device)).NewSession<KeyValueFunctions>(
             sessionVariableLengthStructSettings: new() { valueLength = new NewLength() });
     }
@@ -59,7 +58,7 @@ internal sealed class ShardLog : IDisposable
     public LogDevice Device => _device;
     public LogPages Pages { get; }
     public LogMemory Memory { get; }
-    public LogReaders Readers { get; }
+    public LogReaders Readers { get; } = new();
     public ExpiryIndex Expiries { get; }
     public HashIndex Index { get; private set; }
 
@@ -100,7 +99,9 @@ internal sealed class ShardLog : IDisposable
     {
         HashIndex old = Index;
         (Index, NextIndex) = (NextIndex!, null);
-        Readers.RunWithoutReads(() => Index.InstallIn(_faster));
+        // A reader that finds the old index cleared must also find that it has been replaced.
+        Interlocked.MemoryBarrier();
+        Index.InstallIn(_faster);
         Shape = Shape with { IndexBytes = Index.TableBytes };
         old.Release();
         Memory.Count();
@@ -183,8 +184,7 @@ internal sealed class ShardLog : IDisposable
     /// <summary>Starts a checkpoint of exactly what is in the log now, and returns with the log's end fixed: the
     /// session does nothing until FASTER has moved to the next version and made the log read-only to its end. The
     /// end is padded to a sector first, so that no later write touches a sector of the checkpoint: FASTER marks old
-    /// records in memory as superseded, and such a mark must not reach a sector that recovery will read. A reader's
-    /// session may take FASTER a step further; the log's end is fixed within the last of these steps.</summary>
+    /// records in memory as superseded, and such a mark must not reach a sector that recovery will read.</summary>
     public Guid BeginCheckpoint(out long tailAddress)
     {
         PadToSector();

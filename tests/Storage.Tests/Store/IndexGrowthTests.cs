@@ -55,5 +55,7 @@ public sealed class IndexGrowthTests : StoreTestBase
             index.CopyHeads(bucket, heads);
         Assert.InRange(index.Bytes - index.TableBytes, 8 << 20, 12 << 20);
         Assert.Equal(entries, heads.Distinct().Count());
+        for (long entry = 0; entry < entries; entry += 997)
+            Assert.Equal(64 + entry, index.PeekHeadOf((entry % 16_384 * 16) | (entry / 16_384 << 50)));
     }
 }
