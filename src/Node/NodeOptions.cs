@@ -121,7 +121,7 @@ public sealed record NodeOptions
     public required int HeartbeatMs { get; init; }
 
     /// <inheritdoc cref="Raft.RaftOptions.HasLeases"/>
-    public bool LeaseReads { get; init; } = true;
+    public bool LeaseReads { get; init; }
 
     /// <summary>A shard's store is checkpointed after this much log.</summary>
     public required int CheckpointMb { get; init; }

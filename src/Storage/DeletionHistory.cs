@@ -18,6 +18,12 @@ public sealed class DeletionHistory
     private const int UsualBucketsMax = 128;
     private const int BucketsMax = 2048;
 
+    private const int DatedBuckets = 256;
+
+    // When keys were last deleted, by their hashes. Unlike the rest, this is not replicated state.
+    private ulong[]? _deletedAt;
+    private ulong _allDeletedAt;
+
     private ulong[] _floorOfDatabase = [];
     private VersionBuckets? _buckets;
     private ulong _version;
@@ -65,6 +71,17 @@ public sealed class DeletionHistory
             _floorOfDatabase[database] = Math.Max(_floorOfDatabase[database], version);
     }
 
+    /// <summary>A key that is missing now has been missing since this version at the latest.</summary>
+    public ulong DeletedAt(int database, ReadOnlySpan<byte> key) =>
+        Math.Max(_allDeletedAt, _deletedAt?[HashOf(database, key) % DatedBuckets] ?? 0);
+
+    /// <summary>Takes the version of the command that has deleted a key from the store.</summary>
+    public void Date(int database, ReadOnlySpan<byte> key, ulong version) =>
+        (_deletedAt ??= new ulong[DatedBuckets])[HashOf(database, key) % DatedBuckets] = version;
+
+    /// <summary>The same for a command that may have deleted any key.</summary>
+    public void DateAll(ulong version) => _allDeletedAt = version;
+
     /// <summary>Must be called after each command, with its version and the time of the log.</summary>
     public void Advance(ulong version, long nowMs)
     {
@@ -95,6 +112,7 @@ public sealed class DeletionHistory
                 AddAll(database, parent._floorOfDatabase[database]);
             _version = Math.Max(_version, parent._version);
         }
+        DateAll(_version);
     }
 
     /// <summary>Returns no bytes if the history has not been started.</summary>
@@ -117,9 +135,11 @@ public sealed class DeletionHistory
         using BinaryReader reader = new(new MemoryStream(bytes));
         try
         {
+            ulong version = reader.ReadUInt64();
             return new DeletionHistory
             {
-                _version = reader.ReadUInt64(),
+                _version = version,
+                _allDeletedAt = version,
                 _recentVersion = reader.ReadUInt64(),
                 _markVersion = reader.ReadUInt64(),
                 _markMs = reader.ReadInt64(),

@@ -90,7 +90,7 @@ internal sealed class PipelinePlan(SimulatedCluster cluster, RunPlan plan)
             return;
         do
         {
-            var chosen = _world.Chance(0.12) ? _commands.OtherTag(tag) : tag;
+            var chosen = _world.Chance(connection.IsStandalone ? 0.3 : 0.12) ? _commands.OtherTag(tag) : tag;
             client.Send(_world.Chance(pace.WriteShare)
                 ? _commands.Write(chosen, connection.IsStandalone) : _commands.Read(chosen, connection.IsStandalone));
         }

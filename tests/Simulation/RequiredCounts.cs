@@ -10,6 +10,7 @@ public static class RequiredCounts
         "fault: crash", "fault: all crash", "fault: partition", "fault: one way", "fault: broken connection",
         "fault: clog", "fault: pause", "fault: held loop", "fault: slow disk", "fault: failed sync",
         "fault: wall clock jump", "fault: machine suspended", "fault: new address",
+        "fault: clocks stopped", "paused leaders replaced", "pipelines: commands ordered across shards",
         "fault: stall in a turn", "fault: lossy network", "fault: torn commit", "fault: power lost",
         "fault: process killed", "fault: planned stop", "fault: late answers", "fault: reply lost",
         "fault: frame of an old connection", "fault: frame twice",

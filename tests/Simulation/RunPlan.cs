@@ -1,3 +1,4 @@
+using ShardStore.Node.Coordination.Forwarding;
 using ShardStore.Simulation.World;
 
 namespace ShardStore.Simulation;
@@ -18,6 +19,14 @@ public sealed record RunPlan(int Seed)
 
     /// <summary>Whether a change stream captures some counters.</summary>
     public bool WithChanges => Seed % 3 != 0;
+
+    /// <summary>Whether the nodes run with read-mode lease, as they do in one seed of four.</summary>
+    public bool HasLeases { get; init; } = Seed % 12 is 2 or 7 or 9;
+
+    /// <summary>Whether pauses may stop a node's clocks. By default, they do unless there are leases.</summary>
+    public bool? StopsClocks { get; init; }
+
+    public PipelineOrder PipelineOrder => Seed % 7 == 6 ? PipelineOrder.Writes : PipelineOrder.Strict;
 
     /// <summary>Whether one link after the other is cut, so that the other faults meet relayed connections.</summary>
     public bool CutsLinks => Seed % 20 is 7 or 16 or 17;

@@ -51,7 +51,7 @@ public sealed class Simulator
         _world = world;
         _safetyMicros = plan.SafetyMicros;
         (_withFaults, _withReshards) = (plan.WithFaults, plan.WithReshards);
-        var shape = ClusterShape.Draw(world.Random) with { RequestsInFlightMax = world.Chance(0.1) ? 4 : 1024 };
+        var shape = DrawShape(world, plan);
         var joins = plan.WithFaults && shape.Nodes > 3 && world.Chance(0.3);
         _cluster = new SimulatedCluster(
             world, plan.WithJobs ? JobPlan.ShapeOf(shape) : shape with { Joining = joins ? 1 : 0 });
@@ -106,6 +106,14 @@ public sealed class Simulator
         if (plan.WithReshards)
             _reshards.Start();
     }
+
+    private static ClusterShape DrawShape(SimulatedWorld world, RunPlan plan) => ClusterShape.Draw(world.Random) with
+    {
+        RequestsInFlightMax = world.Chance(0.1) ? 4 : 1024,
+        HasLeases = plan.HasLeases,
+        StopsClocks = plan.StopsClocks ?? !plan.HasLeases,
+        PipelineOrder = plan.PipelineOrder,
+    };
 
     public static RunResult Run(int seed) => Run(new RunPlan(seed));
 

@@ -167,9 +167,9 @@ public static class NodeSettings
         "Interval between a leader's heartbeats. It can be at most a third of election-ms. For the dotnext control "
         + "plane, it is at least a fifth of election-ms.");
 
-    public static readonly Setting<ReadMode> ReadMode = Choice("read-mode", Settings.ReadMode.Lease,
-        "How a leader confirms that a read is current. lease relies on the node's clock. log commits each read like a "
-        + "write, which is slower but stays correct if the node's virtual machine is paused.");
+    public static readonly Setting<ReadMode> ReadMode = Choice("read-mode", Settings.ReadMode.Quorum,
+        "How a leader confirms that a read is current. quorum asks a majority of the replicas. lease saves that round "
+        + "trip, but can return stale data after the node's virtual machine was paused. log is the same as quorum.");
 
     // Bounds both the log to replay after a crash and the bytes rewritten for checkpoints.
     public static readonly Setting<int> CheckpointMb = Whole("checkpoint-mb", "MiB", 64, (1, 65_536),

@@ -6,6 +6,8 @@ namespace ShardStore.Engine;
 /// <summary>One call of a command: its arguments, its reply, and what its execution observed.</summary>
 public class Invocation
 {
+    public const ulong UnknownVersion = ulong.MaxValue;
+
     /// <summary>A new call and its buffers, up to the first bytes of the reply.</summary>
     private const int PrefetchedLines = 11;
 
@@ -46,6 +48,12 @@ public class Invocation
 
     public int KeysMissed { get; set; }
 
+    /// <summary>A read is to set <see cref="ChangedVersion"/>.</summary>
+    public bool WantsVersion { get; set; }
+
+    /// <summary>The keys of a read have not changed since this version of their shard.</summary>
+    public ulong ChangedVersion { get; set; } = UnknownVersion;
+
     /// <summary>The <see cref="CausedWork"/> of its execution, in <see cref="RequestUnits"/>.</summary>
     public int CausedUnits { get; set; }
 
@@ -83,6 +91,6 @@ public class Invocation
         (Reply.Protocol, Reply.MayOverdraw) = (protocol, false);
         (Spec, IsWrite, Ticket, Writer) = (CommandSpec.None, false, default, 0);
         Database = Level = MemoryBytesMax = KeysFound = KeysMissed = CausedUnits = 0;
-        (MissedKeys, Failure) = (null, null);
+        (MissedKeys, Failure, WantsVersion, ChangedVersion) = (null, null, false, UnknownVersion);
     }
 }

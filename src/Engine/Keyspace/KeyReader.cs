@@ -14,6 +14,9 @@ public class KeyReader(IRecordReader records, WorkBudget? budget = null)
     private int _missed;
     private List<(int, byte[])>? _missedKeys;
 
+    // The latest change among those lookups. It is unknown unless the read has asked for it.
+    private ulong _changedVersion = Invocation.UnknownVersion;
+
     /// <summary>The effective time. Unit: Unix milliseconds.</summary>
     public long NowMs { get; internal set; }
 
@@ -58,6 +61,8 @@ public class KeyReader(IRecordReader records, WorkBudget? budget = null)
         if (expireAtMs == 0 || expireAtMs > NowMs)
             return false;
         _ranAhead |= expireAtMs > _agreedMs;
+        // Time has changed the key, and no version says when.
+        _changedVersion = Invocation.UnknownVersion;
         return true;
     }
 
@@ -95,17 +100,29 @@ public class KeyReader(IRecordReader records, WorkBudget? budget = null)
         (NowMs, _agreedMs, _ranAhead, Database) = (nowMs, agreedMs, false, read.Database);
         (_found, _missed, _missedKeys) = (0, 0, read.MissedKeys);
         _missedKeys?.Clear();
+        // A deletion is dated only when it reaches the store.
+        var isDated = read.WantsVersion && Deletions is not null && records is not WriteBuffer { IsBuffering: true };
+        _changedVersion = isDated ? 0 : Invocation.UnknownVersion;
     }
 
     /// <summary>Returns false if a key was absent only by this node's clock.</summary>
     internal bool EndRead(Invocation read)
     {
         (read.KeysFound, read.KeysMissed, _missedKeys) = (_found, _missed, null);
+        (read.ChangedVersion, _changedVersion) = (_changedVersion, Invocation.UnknownVersion);
         return !_ranAhead;
     }
 
-    private bool TryRead(KeySpace space, ReadOnlySpan<byte> key, ValueRange wanted) =>
-        Record.TryRead(records, space, key, wanted) && !IsExpired(Record.ExpireAtMs);
+    private bool TryRead(KeySpace space, ReadOnlySpan<byte> key, ValueRange wanted)
+    {
+        var isStored = Record.TryRead(records, space, key, wanted);
+        if (_changedVersion != Invocation.UnknownVersion)
+        {
+            var version = isStored ? RecordTag.VersionOf(Record.Sequence) : Deletions!.DeletedAt(space.Database, key);
+            _changedVersion = Math.Max(_changedVersion, version);
+        }
+        return isStored && !IsExpired(Record.ExpireAtMs);
+    }
 
     internal readonly ref struct Selection(KeyReader keys, KeySpace before)
     {

@@ -218,8 +218,10 @@ internal sealed class WriteBuffer(IRecordReader records, WorkBudget budget) : IR
         }
         Store.Delete(space, key, sequence);
         Mirror?.Delete(space, key);
-        if (space.Kind == KeySpace.User)
-            Watcher?.OnDeleted(space.Database, key);
+        if (space.Kind != KeySpace.User)
+            return;
+        Store.Deletions.Date(space.Database, key, sequence);
+        Watcher?.OnDeleted(space.Database, key);
     }
 
     public void Clear(ulong sequence)
@@ -233,6 +235,7 @@ internal sealed class WriteBuffer(IRecordReader records, WorkBudget budget) : IR
             Add(new(Cleared, IsDeletion: true, ExpireAtMs: 0, sequence), [], []);
             return;
         }
+        Store.Deletions.DateAll(sequence);
         if (!Store.TryClearInPlace())
             Store.Clear(sequence);
         Mirror?.Clear();
@@ -245,6 +248,7 @@ internal sealed class WriteBuffer(IRecordReader records, WorkBudget budget) : IR
     {
         foreach (ref var count in Deletions.AsSpan())
             count++;
+        Store.Deletions.DateAll(version);
         Store.Swap(one, other, version);
         Mirror?.Clear();
         Watcher?.OnCleared();

@@ -182,6 +182,9 @@ public static class Features
     public static Feature Backlogs { get; } = new(
         CommandLevel.Release16, "Nodes report the requests that wait, and a saturated node is relieved at once.");
 
+    public static Feature QuorumReads { get; } = new(
+        CommandLevel.Release16, "One exchange confirms the reads of all shards, and pipelined reads run in parallel.");
+
     public static Feature VariedFollowers { get; } = new(
         CommandLevel.Release16, "In a new cluster, the shards of one leader have different followers.");
 

@@ -27,6 +27,7 @@ namespace ShardStore.Node.Hosting;
 public sealed class NodeCore
 {
     private readonly RecordPublisher _records;
+    private readonly ReadQuorums _quorums;
     private readonly NodeReporter _reporter;
     private readonly LevelKeeper _levels;
     private readonly CrossingReporter _crossings;
@@ -51,8 +52,8 @@ public sealed class NodeCore
         SlotHistory = new SlotHistory(founding.SeasonMs);
         _levels = new LevelKeeper(first, Meta, Questions, founding.Self, founding.Directory);
         Routing = new RoutingPublisher(Hosts, Meta, founding.Peers);
-        Router = new RequestRouter([.. Hosts.All.Select(host => host.Mailbox)], Hosts.Spread, first.Reads);
         Messenger = new PeerMessenger(options.Node, first.Transport, first.Post);
+        Router = new RequestRouter(Hosts, _quorums = new ReadQuorums(Hosts.All, first.Reads, Messenger));
         Eviction = new EvictionCoordinator(Hosts, Routing, Messenger);
         Gateway = new Gateway(Hosts.All, Routing, Messenger, Router, first.Reads) { Accesses = Eviction.Accesses };
         // The first loop already has the metadata group.
@@ -153,7 +154,7 @@ public sealed class NodeCore
     {
         var moved = new MovedShards(Gateway.ForwarderOf(host.Options.Loop), legacy);
         var redirector = new Redirector(host, Routing, Router, moved.Forward);
-        var requests = new RequestDispatcher(host, redirector, host.Reads.Holds);
+        var requests = new RequestDispatcher(host, redirector, host.Reads.Holds, _quorums.Of(host.Options.Loop));
         host.Requests = requests;
         var recovery = new IntentRecovery(Gateway.ForwarderOf(host.Options.Loop), Transactions.OpenCommits);
         host.Ticked += now => recovery.Tick(now, host.InspectedGroups);

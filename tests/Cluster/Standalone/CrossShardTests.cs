@@ -110,7 +110,7 @@ public sealed class CrossShardTests(StandaloneNodes nodes)
     [Theory]
     [InlineData("strict", "incr done", "incrby done 0")]
     [InlineData("writes", "incr done", "incrby done 0")]
-    [InlineData("queues", "rpush done 1", "llen done")]
+    [InlineData("writes", "rpush done 1", "llen done")]
     public async Task Other_clients_see_a_pipeline_in_order(string order, string announce, string read)
     {
         using var producer = await nodes.ConnectToEmptyAsync();
@@ -126,6 +126,6 @@ public sealed class CrossShardTests(StandaloneNodes nodes)
             Safety.Reply(":40", worker.Call($"hlen job{job}"), "a job that was announced");
             await sending;
         }
-        Expect(producer, "config set pipeline-order writes -> +OK");
+        Expect(producer, "config set pipeline-order strict -> +OK");
     }
 }

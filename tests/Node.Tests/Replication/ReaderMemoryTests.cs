@@ -2,6 +2,7 @@ using ShardStore.Engine;
 using ShardStore.Node.Network.Clocks;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Node.Shards.Requests;
+using ShardStore.Raft;
 using ShardStore.Storage;
 
 namespace ShardStore.Node.Tests.Replication;
@@ -51,20 +52,22 @@ public sealed class ReaderMemoryTests : IDisposable
         third.Probe(loop: 5, _read);
         Assert.Equal(1, CountAnswers(third));
         first.Close();
-        third.Publish(long.MaxValue, _shard);
+        third.Allow(_shard, appliedIndex: 1, untilMicros: long.MaxValue);
         Assert.Equal(Loops, CountAnswers(third));
     }
 
     private LeasedReads Open()
     {
         var reads = _board.Open(_shard.Meter);
-        reads.Publish(long.MaxValue, _shard);
+        reads.PublishView(new ReplicaView(new ReplicaId(1), new Term(1), new ReplicaId(1), Configuration.Empty));
+        reads.Allow(_shard, appliedIndex: 1, untilMicros: long.MaxValue);
         return reads;
     }
 
     private int CountAnswers(LeasedReads reads) => Enumerable.Range(0, Loops).Count(loop =>
     {
         _read.Reply.Clear();
-        return reads.TryRead(loop, _read) == LeasedRead.Answered && _read.Reply.Written.SequenceEqual(":200000\r\n"u8);
+        return reads.TryRead(loop, _read, ReadProof.Immediate) == LeasedRead.Answered
+            && _read.Reply.Written.SequenceEqual(":200000\r\n"u8);
     });
 }

@@ -44,7 +44,7 @@ public sealed class LiveSettingTests
     [Fact]
     public void Only_parameters_that_have_an_effect_can_be_changed()
     {
-        string[] values = ["7", "yes", "no", "Ex", "allkeys-lru", "normal 1 1 1", "slave 1 1 1", "debug", "strict"];
+        string[] values = ["7", "yes", "no", "Ex", "allkeys-lru", "normal 1 1 1", "slave 1 1 1", "debug", "writes"];
         var changeable = ConfigValues.Defaults().All
             .Where(pair => values.Any(
                 value => value != pair.Value && ConfigValues.Defaults().Set([new(pair.Key, value)]) is null))

@@ -73,7 +73,8 @@ public sealed class StateChecker(SimulatedCluster cluster)
 
     private void CheckLease(SimulatedNode node, ReplicaGroup group)
     {
-        if (!group.Raft.HoldsLease(node.Clock.Reading))
+        // Leases overlap if clocks stop, and such a run is to show what clients then read.
+        if (cluster.Shape.StopsClocks || !group.Raft.HoldsLease(node.Clock.Reading))
             return;
         _world.Counters.Count("leases held");
         for (var number = 1; number <= cluster.Shape.Nodes; number++)

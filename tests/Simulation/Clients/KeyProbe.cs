@@ -19,7 +19,7 @@ public sealed class KeyProbe(
     private int _nextPlace;
     private int _roundsLeft;
 
-    /// <summary>Where to read; <paramref name="OnlyUnderLease"/>: while the node answers without asking others.
+    /// <summary>Where to read; <paramref name="OnlyUnderLease"/>: while the node has a lease, or would have one.
     /// </summary>
     public readonly record struct Place(int Node, bool FromReplica, bool OnlyUnderLease);
 
@@ -88,6 +88,6 @@ public sealed class KeyProbe(
     {
         var shard = node.Core?.Routing.Map.ShardOfSlot(HashSlot.Of(Encoding.ASCII.GetBytes(_key)));
         return shard is not null && node.Group((ulong)shard.Id) is { } group
-            && group.Raft.HoldsLease(node.Clock.Reading);
+            && group.Raft.HasRecentQuorum(node.Clock.Reading);
     }
 }

@@ -1,3 +1,5 @@
+using ShardStore.Engine;
+using ShardStore.Node.Coordination.Forwarding;
 using ShardStore.Resp;
 using ShardStore.Simulation.Nodes;
 using ShardStore.Simulation.World;
@@ -14,6 +16,7 @@ internal sealed class PipelineClient
     private readonly List<PipelinedOperation> _history;
     private readonly PipelineMode _mode;
     private readonly string _name;
+    private readonly bool _isStrict;
 
     // The last successful read and the last successful write of each hash tag.
     private readonly Dictionary<(string Tag, bool IsWrite), PipelinedOperation> _last = [];
@@ -24,6 +27,8 @@ internal sealed class PipelineClient
         (_cluster, _mode, _history) = (cluster, mode, history);
         _name = $"connection {World.NextStamp()} ({mode}, node {node.Number})";
         Connection = new ClientConnection(node, isStandalone: mode == PipelineMode.Standalone);
+        _isStrict = Connection.IsStandalone && cluster.Shape.PipelineOrder == PipelineOrder.Strict
+            && node.Core is { } core && Features.Transactions.IsEnabledAt(core.Routing.Map.Level);
         if (mode == PipelineMode.ReadOnly)
             Connection.Configure("READONLY");
         if (mode != PipelineMode.Notified)
@@ -101,9 +106,9 @@ internal sealed class PipelineClient
         Count(command, reply!.Value, tags);
     }
 
-    /// <summary>For different keys of a shard, the standalone port promises only the order of the writes.</summary>
+    /// <summary>With a weaker pipeline-order, only the writes to a shard keep their order.</summary>
     private bool IsOrderedAcrossTags(bool isEarlierWrite, bool isWrite) =>
-        TagsShareShard && (!Connection.IsStandalone || (isEarlierWrite && isWrite));
+        _isStrict || (TagsShareShard && (!Connection.IsStandalone || (isEarlierWrite && isWrite)));
 
     private bool WasRefused(string description, string error)
     {
@@ -124,6 +129,8 @@ internal sealed class PipelineClient
             counters.Count(reply.IsNull ? "pipelines: pops that timed out" : "pipelines: elements popped");
         if (tags.Length > 1 && node.ShardOf(tags[0]) != node.ShardOf(tags[1]))
             counters.Count("pipelines: commands across shards");
+        if (_isStrict && _last.Keys.Any(last => node.ShardOf(last.Tag) != node.ShardOf(tags[0])))
+            counters.Count("pipelines: commands ordered across shards");
         if (TagsShareShard)
             counters.Count("pipelines: commands ordered across hash tags");
         if (_mode != PipelineMode.Cluster && node.IsAlive && node.GroupOf(tags[0]) is not { IsReadyLeader: true })

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using ShardStore.Engine;
+using ShardStore.Node.Coordination.Forwarding;
 using ShardStore.Resp;
 using ShardStore.Simulation.Nodes;
 using ShardStore.Simulation.World;
@@ -27,6 +28,7 @@ internal sealed partial class SignalBurst(SimulatedCluster cluster, string reade
     private readonly long _startMicros = cluster.World.NowMicros;
     private int _acknowledged = -1;
     private int? _firstFailed;
+    private int? _excused;
     private bool _isOver;
 
     public required string DataTag { get; init; }
@@ -35,6 +37,9 @@ internal sealed partial class SignalBurst(SimulatedCluster cluster, string reade
 
     /// <summary>Changes whenever a replica may have lost its holds, after which no order is promised.</summary>
     public Func<object?> Faults { get; init; } = () => null;
+
+    /// <summary>The order then holds however long a write takes.</summary>
+    private bool IsStrict => cluster.Shape.PipelineOrder == PipelineOrder.Strict;
 
     public int SeenCount { get; private set; }
 
@@ -56,7 +61,7 @@ internal sealed partial class SignalBurst(SimulatedCluster cluster, string reade
     /// <summary>As in Redis, a pipeline continues after a write that has failed.</summary>
     public void Check()
     {
-        foreach (var (_, text) in _violations.Where(violation => violation.Round != _firstFailed))
+        foreach (var (_, text) in _violations.Where(violation => violation.Round != _excused))
             SimulatedWorld.Fail(text);
     }
 
@@ -92,13 +97,14 @@ internal sealed partial class SignalBurst(SimulatedCluster cluster, string reade
             node.Server!.Live.Events.Kinds = kinds;
     }
 
-    /// <summary>Calls back with the last reply.</summary>
-    private void Send(ClientConnection connection, string commands, Action<RespReply?> done)
+    /// <summary>Calls back with the last reply, and gives the others to <paramref name="onEarlier"/>.</summary>
+    private void Send(
+        ClientConnection connection, string commands, Action<RespReply?> done, Action<RespReply?>? onEarlier = null)
     {
         var lines = commands.Replace("@", SignalTag).Replace("%", DataTag).Replace("#", $"round-{_rounds.Count - 1}")
             .Split(';');
         foreach (var line in lines[..^1])
-            connection.Send(line.Split(' '), _ => { });
+            connection.Send(line.Split(' '), reply => onEarlier?.Invoke(reply));
         connection.Send(lines[^1].Split(' '), done);
     }
 
@@ -117,6 +123,8 @@ internal sealed partial class SignalBurst(SimulatedCluster cluster, string reade
                 _acknowledged = round;
             else
                 _firstFailed ??= round;
+            if (reply is { IsError: true } || (reply is null && !IsStrict))
+                _excused ??= round;
         });
         Send(writer, _kind.Signal, _ => Write(writer));
     }
@@ -133,26 +141,39 @@ internal sealed partial class SignalBurst(SimulatedCluster cluster, string reade
     {
         if (!connection.IsOpen)
             return;
+        RespReply? earlier = null;
         Send(connection, _kind.Read, reply =>
         {
             if (reply is not { IsError: false } result)
                 return;
-            Observe(result);
+            if (reader != SignalKinds.PipelinedReads)
+                Observe(result);
+            else if (earlier is { IsError: false } signal && IsStrict)
+                Observe(signal, result);
             // Polling through a long stall would only make the run slow.
             var stalledMicros = _world.NowMicros - (_rounds is [.., var last] ? last.SentMicros : _startMicros);
             _world.Events.After(_world.Between(0, 1_000 + (stalledMicros / 2)), () => Read(connection));
-        });
+        }, reply => earlier = reply);
     }
 
     private void Observe(RespReply reply)
     {
-        var hasData = _kind.Read.Contains('%');
-        var signal = RoundsIn(hasData ? reply.Items.Span[0] : reply).DefaultIfEmpty(-1).Max();
+        if (_kind.Read.Contains('%'))
+            Observe(reply.Items.Span[0], reply.Items.Span[1]);
+        else
+            Observe(reply, dataReply: null);
+    }
+
+    private void Observe(RespReply signalReply, RespReply? dataReply)
+    {
+        var signal = RoundsIn(signalReply).DefaultIfEmpty(-1).Max();
         if (signal < 0)
             return;
-        var data = (hasData ? RoundsIn(reply.Items.Span[1]) : AppliedRounds()).DefaultIfEmpty(-1).Max();
+        var data = (dataReply is { } seen ? RoundsIn(seen) : AppliedRounds()).DefaultIfEmpty(-1).Max();
         var (sentMicros, faults) = _rounds[signal];
-        if (_world.NowMicros - sentMicros > PromisedMicros || !Equals(faults, Faults()))
+        // After a crash, data may be committed although no running replica has applied it.
+        var isExcused = !Equals(faults, Faults()) && (!IsStrict || dataReply is null);
+        if (isExcused || (!IsStrict && _world.NowMicros - sentMicros > PromisedMicros))
             return;
         SeenCount++;
         _world.Counters.Count($"pipeline order: checked for {reader}");

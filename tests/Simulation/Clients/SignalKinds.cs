@@ -14,6 +14,7 @@ internal static class SignalKinds
         ("an undeclared key", SetFlag, "EVAL return(redis.call('get',ARGV[1])) 1 @other @flag"),
         ("a script's message", SetFlag, "EVAL redis.call('publish','@',redis.call('get',KEYS[1])or'') 1 @flag"),
         ("MGET", SetFlag, "MGET @flag %latest"),
+        (PipelinedReads, SetFlag, "GET @flag;GET %latest"),
         ("EXEC across shards", SetFlag, "MULTI;GET @flag;GET %latest;EXEC"),
         ("a script across shards", SetFlag, "EVAL return(redis.call('mget',KEYS[1],ARGV[1])) 1 @flag %latest"),
         ("SORT", SetFlag, "SADD @names flag;SORT @names BY nosort GET @*"),
@@ -32,6 +33,9 @@ internal static class SignalKinds
     public const string AnyCommand = "EVAL return(redis.call(unpack(ARGV)))--@ 1 @other";
 
     public const string Notification = "a notification";
+
+    /// <summary>Only the strict order covers them.</summary>
+    public const string PipelinedReads = "a pipeline of reads";
 
     private const string SetFlag = "SET @flag #";
     private const string CreateKey = "PSETEX @key# 2000 1";

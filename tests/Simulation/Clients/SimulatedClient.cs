@@ -114,7 +114,7 @@ public sealed class SimulatedClient(SimulatedCluster cluster, History history, O
         if (operation.OnceNumber > 0)
             RetryWatch.Look(_world, operation, number, node);
         var read = operation.Kind == OperationKind.Get ? node.GroupOf(operation.Key)?.Raft : null;
-        if (read is { Role: RaftRole.Leader } && !read.HoldsLease(node.Clock.Reading))
+        if (read is { Role: RaftRole.Leader } && !read.HasRecentQuorum(node.Clock.Reading))
             _world.Counters.Count("reads met a leader without a lease");
         var connection = ConnectionTo(node, !operation.FromReplica ? PipelineMode.Cluster
             : _world.Chance(0.5) ? PipelineMode.ReadOnly : PipelineMode.Standalone);

@@ -38,7 +38,7 @@ public sealed class FaultPlan
             ("damaged record", DamageRecord), ("full disk", FillDisk),
             ("figure 8", plays.OldTerm.Strike), ("cut at an answer", plays.AnswerCut.Strike),
             ("slow leader", plays.SlowLeader.Strike), ("fast clock", plays.FastClock.Strike),
-            ("fast clock", plays.FastClock.Strike),
+            ("fast clock", plays.FastClock.Strike), ("paused leader", plays.PausedMachine.Strike),
         ];
         // Swarm: each run has only some kinds, so that one kind does not hide what another could show.
         _kinds = [.. all.Where(_ => _world.Chance(0.6))];
@@ -198,13 +198,7 @@ public sealed class FaultPlan
         _world.Events.After(_world.Between(100_000, 3_000_000), () => _cluster.Network.Clog(from, to, 0));
     }
 
-    private void PauseOne()
-    {
-        var node = AnyNode();
-        var length = _world.Between(20_000, 3_000_000);
-        _world.Note($"node {node.Number} is stopped for {length / 1000} ms");
-        node.Pause(length);
-    }
+    private void PauseOne() => _cluster.Pause(AnyNode(), _world.Between(20_000, 3_000_000));
 
     private void HoldLoop()
     {

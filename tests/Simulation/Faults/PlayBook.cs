@@ -17,10 +17,11 @@ public sealed class PlayBook
         AnswerCut = new AnswerCutPlay(cluster, probe);
         SlowLeader = new SlowLeaderPlay(cluster, probe);
         FastClock = new FastClockPlay(cluster, probe);
+        PausedMachine = new PausedMachinePlay(cluster, probe);
         _all =
         [
             LeaseEdge, OldTerm, AnswerCut, SlowLeader, new HandoverPlay(cluster), new InstallPlay(cluster),
-            new CutoverPlay(cluster, probe), FastClock, new LateChangePlay(cluster),
+            new CutoverPlay(cluster, probe), FastClock, new LateChangePlay(cluster), PausedMachine,
         ];
     }
 
@@ -29,6 +30,7 @@ public sealed class PlayBook
     public AnswerCutPlay AnswerCut { get; }
     public SlowLeaderPlay SlowLeader { get; }
     public FastClockPlay FastClock { get; }
+    public PausedMachinePlay PausedMachine { get; }
 
     public void OnEvent(SimulatedNode node, ReplicaGroup group, RaftEvent raftEvent)
     {

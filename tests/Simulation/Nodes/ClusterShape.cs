@@ -1,5 +1,6 @@
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Coordination.Forwarding;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Raft;
 using ShardStore.Storage.Log;
@@ -27,7 +28,12 @@ public sealed record ClusterShape(int Nodes, int Replicas, int Shards, AppendLog
     public int? Loops { get; init; }
 
     /// <inheritdoc cref="RaftOptions.HasLeases"/>
-    public bool HasLeases { get; init; } = true;
+    public bool HasLeases { get; init; }
+
+    public PipelineOrder PipelineOrder { get; init; } = PipelineOrder.Strict;
+
+    /// <summary>A pause also stops the node's clocks, which no lease survives.</summary>
+    public bool StopsClocks { get; init; }
 
     /// <summary>A letter for each node. By default, the nodes are in three zones in turn.</summary>
     public string? Zones { get; init; }

@@ -9,6 +9,8 @@ public sealed class SimulatedClock(SimulatedWorld world, double rate, long bootM
 {
     private const long EpochMs = 1_800_000_000_000;
 
+    private long _frozenUntilMicros;
+
     /// <summary>How fast it runs; 1 = true time.</summary>
     public double Rate => rate;
 
@@ -36,18 +38,22 @@ public sealed class SimulatedClock(SimulatedWorld world, double rate, long bootM
     /// <summary>What a correct wall clock shows.</summary>
     public static long TrueMs(SimulatedWorld world) => EpochMs + (world.NowMicros / 1000);
 
-    /// <summary>The process has died, perhaps in a stall, whose end nobody will see.</summary>
-    public void Forget() => (StallMicros, StoppedUntilMicros) = (0, 0);
-
-    /// <summary>Both clocks miss that much time, as those of a virtual machine do while it is paused.</summary>
-    public void Miss(long micros)
+    /// <summary>The process has died, perhaps in a stall or a pause, whose end nobody will see.</summary>
+    public void Forget()
     {
-        bootMicros -= (long)(micros * rate);
-        WallSkewMs -= micros / 1000;
+        Miss(-Math.Max(0, _frozenUntilMicros - world.NowMicros));
+        (StallMicros, StoppedUntilMicros, _frozenUntilMicros) = (0, 0, 0);
+    }
+
+    /// <summary>Stops the process and both clocks, as a hypervisor does when it pauses a virtual machine.</summary>
+    public void Freeze(long micros)
+    {
+        _frozenUntilMicros = StoppedUntilMicros = ProcessMicros + micros;
+        Miss(micros);
     }
 
     /// <summary>The monotonic clock as an onlooker sees it: looking stalls nobody.</summary>
-    public long Reading => At(world.NowMicros + StallMicros);
+    public long Reading => At(Math.Max(world.NowMicros + StallMicros, _frozenUntilMicros));
 
     public long WallMs
     {
@@ -64,6 +70,12 @@ public sealed class SimulatedClock(SimulatedWorld world, double rate, long bootM
     public long Until(long micros) => (long)((micros - bootMicros) / rate) - world.NowMicros + 1;
 
     private long At(long trueMicros) => bootMicros + double.ConvertToIntegerNative<long>(trueMicros * rate);
+
+    private void Miss(long micros)
+    {
+        bootMicros -= (long)(micros * rate);
+        WallSkewMs -= micros / 1000;
+    }
 
     private void MayStall()
     {

@@ -35,6 +35,21 @@ public sealed class SimulatedCluster
 
     public SimulatedNode Node(int number) => _nodes[number - 1];
 
+    /// <summary>A clock that has stood still is wrong afterward, so it stops only in runs that expect wrong clocks.
+    /// </summary>
+    public void Pause(SimulatedNode node, long micros)
+    {
+        var stopsClocks = Shape.StopsClocks && WallClocksJump && node.IsAlive;
+        World.Note($"node {node.Number} is stopped for {micros / 1000} ms{(stopsClocks ? ", with its clocks" : "")}");
+        if (!stopsClocks)
+        {
+            node.Pause(micros);
+            return;
+        }
+        World.Counters.Count("fault: clocks stopped");
+        node.Clock.Freeze(micros);
+    }
+
     /// <summary>Must be called before any time has passed, so that no other node ever hears of it.</summary>
     public SimulatedNode LoseInitialNode()
     {

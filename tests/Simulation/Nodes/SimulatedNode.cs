@@ -330,6 +330,7 @@ public sealed class SimulatedNode
         foreach (var host in Core.Hosts.All)
             _loops[host.Options.Loop].Host = host;
         Server = new ClientFront(Core, NullLogger.Instance).Create(ServerOptions(live), new AccessOptions());
+        Server.Live.PipelineOrder = _shape.PipelineOrder;
         Peers.Attach(Core, Server);
         OpenShards(Core.Opener);
     }

@@ -42,9 +42,9 @@ public sealed class SimulatedTransport(SimulatedWorld world, SimulatedNetwork ne
         // Bulk bytes are only for the process that the connection led to.
         var receiver = Inbox(toNode);
         if (channel == PeerMessenger.TunnelChannel)
-            network.SendTunneled(from, toNode, self.Clock.StallMicros, Arrive);
+            network.SendTunneled(from, toNode, LateMicros, Arrive);
         else
-            network.Send(from, toNode, mayGetLost: false, self.Clock.StallMicros, Arrive);
+            network.Send(from, toNode, mayGetLost: false, LateMicros, Arrive);
         return true;
 
         void Arrive()
@@ -69,6 +69,9 @@ public sealed class SimulatedTransport(SimulatedWorld world, SimulatedNetwork ne
         MinRttMicros = 500,
         RttSampledMicros = long.MaxValue,
     };
+
+    /// <summary>Some messages are answered as they arrive, but nothing leaves a process while it is stopped.</summary>
+    private long LateMicros => Math.Max(self.Clock.StallMicros, self.Clock.StoppedUntilMicros - world.NowMicros);
 
     private void SendFrame(int to)
     {

@@ -16,11 +16,12 @@ public sealed class CalmCluster
     private readonly Convergence _convergence;
 
     public CalmCluster(
-        int replicas = 3, int? loops = null, bool hasLeases = true, string? zones = null,
-        Action<SimulatedCluster>? equip = null)
+        int replicas = 3, int? loops = null, string? zones = null, Action<SimulatedCluster>? equip = null,
+        Func<ClusterShape, ClusterShape>? configure = null)
     {
-        var shape = ClusterShape.Draw(World.Random) with { Nodes = 4, Shards = 2, Replicas = replicas, Loops = loops };
-        Cluster = new SimulatedCluster(World, shape with { HasLeases = hasLeases, Zones = zones });
+        var shape = ClusterShape.Draw(World.Random)
+            with { Nodes = 4, Shards = 2, Replicas = replicas, Loops = loops, Zones = zones };
+        Cluster = new SimulatedCluster(World, configure?.Invoke(shape) ?? shape);
         _convergence = new Convergence(Cluster);
         equip?.Invoke(Cluster);
         foreach (var node in Cluster.Nodes)

@@ -81,6 +81,8 @@ public sealed class HibernationTests
     public void Reads_wake_a_shard_without_a_log_entry_and_keep_it_awake()
     {
         var last = _leader.Raft.LastIndex;
+        Assert.False(Call("GET", KeyOfShard).IsError);
+        _calm.WaitUntil(() => !_leader.Raft.IsAsleep);
         for (var read = 0; read < 100; read++)
         {
             Assert.False(Call("GET", KeyOfShard).IsError);

@@ -7,7 +7,8 @@ using Xunit;
 
 namespace ShardStore.Simulation.Tests;
 
-/// <summary>A pipeline writes a result in one shard, and then signals that in another.</summary>
+/// <summary>A pipeline writes a result in one shard, and then signals that in another. The nodes run with
+/// pipeline-order writes.</summary>
 public sealed class PipelineOrderTests
 {
     private const string Result = "a";
@@ -15,7 +16,8 @@ public sealed class PipelineOrderTests
     private const string AnyCommand = "EVAL return(redis.call(unpack(ARGV))) 1 b";
     private const long StallMicros = 100_000;
 
-    private readonly CalmCluster _calm = new();
+    private readonly CalmCluster _calm =
+        new(configure: shape => shape with { PipelineOrder = PipelineOrder.Writes });
     private readonly ReplicaGroup _results;
 
     public PipelineOrderTests()
@@ -26,7 +28,8 @@ public sealed class PipelineOrderTests
         Assert.NotEqual(_calm.Leader!.Id, _results.Id);
     }
 
-    public static TheoryData<string> Readers => [.. SignalKinds.Readers.Select(reader => reader.Name)];
+    public static TheoryData<string> Readers =>
+        [.. SignalKinds.Readers.Select(reader => reader.Name).Except([SignalKinds.PipelinedReads])];
 
     private SimulatedCluster Cluster => _calm.Cluster;
 
@@ -198,9 +201,9 @@ public sealed class PipelineOrderTests
     }
 
     [Fact]
-    public void With_the_order_queues_the_signal_does_not_wait()
+    public void With_the_order_shard_the_signal_does_not_wait()
     {
-        Cluster.Node(4).Server!.Live.PipelineOrder = PipelineOrder.Queues;
+        Cluster.Node(4).Server!.Live.PipelineOrder = PipelineOrder.Shard;
         Publish(writer: 4, "SET b ready");
         Assert.Equal("ready", Call(Connect(1), "GET b"));
     }
@@ -222,7 +225,8 @@ public sealed class PipelineOrderTests
             Repeat(Connect(node.Number), lines, Rounds);
         }
         var expected = $"{left * Rounds}";
-        _calm.WaitUntil(() => left == 0);
+        for (var before = left; left > 0; before = left)
+            _calm.WaitUntil(() => left < before);
         Assert.Equal((expected, expected), (Call(Connect(1), "GET a"), Call(Connect(1), "GET b")));
         Assert.Equal(0, TimedOutCount);
 

@@ -47,7 +47,7 @@ public sealed class PipelinedReadTests
     [InlineData("SET b old", "GET b", "SET b new", "old")]
     [InlineData("RPUSH b old", "LLEN b", "RPUSH b new", ":1")]
     [InlineData("SET b old", "DBSIZE", "DEL b", ":1")]
-    public void A_read_whose_lease_ends_while_it_waits_does_not_see_the_write_behind_it(
+    public void A_read_that_waits_for_its_shard_does_not_see_the_write_behind_it(
         string setUp, string read, string write, string expected)
     {
         var client = Connect();
@@ -58,17 +58,17 @@ public sealed class PipelinedReadTests
         var attempts = 0;
         (leader.Stores!.IsOnDisk, leader.Stores.IsPartlyOnDisk) = (() => attempts++ == 0, () => false);
         var hasWaited = false;
-        // The shard is busy in the turn that accepts the pipeline, and for longer than its lease.
+        // The shard is busy in the turn that accepts the pipeline.
         leader.OnLoopOf(CalmCluster.Shard, _ =>
         {
             group.Applier.RunInBackground(() => { }, _ => { });
             _calm.World.Events.After(0, () =>
             {
                 hasWaited = leader.Core!.Loops.SelectMany(loop => loop.Requests.Shards)
-                    .Any(shard => shard.WaitingFor(WaitReason.Lease).Count > 0);
+                    .Any(shard => shard.WaitingFor(WaitReason.ReadIndex).Count > 0);
                 leader.Pause(250_000);
             });
-            // Otherwise, a heartbeat could renew the lease before the read is examined again.
+            // Otherwise, a heartbeat could confirm the leader before the read is examined again.
             _calm.Cluster.Network.Mute.Add((leader.Number, group.Id));
             _calm.World.Events.After(280_000, _calm.Cluster.Network.Mute.Clear);
         });
@@ -110,7 +110,7 @@ public sealed class PipelinedReadTests
     }
 
     [Fact]
-    public void A_client_that_never_pauses_returns_to_reads_under_the_lease()
+    public void A_client_that_never_pauses_returns_to_reads_without_the_log()
     {
         var reader = Connect();
         reader.Send("SET b 1");

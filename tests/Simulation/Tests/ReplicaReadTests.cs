@@ -49,13 +49,13 @@ public sealed class ReplicaReadTests
     }
 
     [Fact]
-    public void A_leader_that_has_stalled_beyond_its_lease_grants_no_index()
+    public void A_leader_that_has_stalled_leaves_the_read_to_its_successor()
     {
-        var leased = _calm.Leader!.Leased!;
-        Assert.NotEqual(0UL, leased.GrantReadIndex(loop: 0, readsServed: 0));
+        var served = Served;
         _leader.Pause(5_000_000);
         Assert.Equal("old", Call(_reader, "GET b"));
-        Assert.Equal(0UL, leased.GrantReadIndex(loop: 0, readsServed: 0));
+        Assert.Equal(served, Served);
+        Assert.Contains(_calm.Cluster.Nodes, node => node != _leader && node.GroupOf("b") is { IsReadyLeader: true });
     }
 
     private string? Call(ClientConnection connection, string line)

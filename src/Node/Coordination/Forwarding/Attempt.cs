@@ -14,5 +14,8 @@ internal struct Attempt(ClientRequest request)
     /// <summary>Set if the other node has answered from a key that it still holds.</summary>
     public HeldReplies? Held;
 
+    /// <summary>See <see cref="ReadOrder"/>.</summary>
+    public ulong KnownVersion;
+
     public readonly ClientRequest Request => request;
 }

@@ -10,12 +10,12 @@ public enum PipelineOrder
     /// <summary>None do.</summary>
     Shard,
 
-    /// <summary>A write that may hand work to another client waits for earlier writes.</summary>
-    Queues,
-
-    /// <summary>The same, and other writes become visible in order, as a <see cref="WriteGroup"/>.</summary>
+    /// <summary>A write that may hand work to another client waits for earlier writes, and other writes become visible
+    /// in order, as a <see cref="WriteGroup"/>.</summary>
     Writes,
 
+    /// <summary>All take effect in order. Reads are validated (<see cref="ReadOrder"/>), and a long series of writes
+    /// runs as one transaction.</summary>
     Strict,
 }
 
@@ -27,6 +27,8 @@ internal sealed class BatchRules(ContendedSlots contended)
 
     /// <summary>A transaction across shards takes about as long as this many batches of writes.</summary>
     private const int BatchesPerTransaction = 4;
+
+    private const int LongReadBatch = 32;
 
     private static readonly FrozenSet<string> s_handOvers =
     [
@@ -47,6 +49,10 @@ internal sealed class BatchRules(ContendedSlots contended)
     public int CountTransaction(ReadOnlySpan<ClientRequest> waiting, PipelineOrder order, ChangeCatalog changes)
     {
         var (count, bytes) = (0, 0L);
+        // A transaction is much slower than a batch of reads.
+        if (order == PipelineOrder.Strict && waiting.Length >= LongReadBatch && !waiting[0].IsWrite
+            && CountOrdered(waiting[..LongReadBatch], order) == LongReadBatch)
+            return 0;
         while (count < Math.Min(waiting.Length, TransactionRequestsMax) && MayJoin(waiting[count])
             && (bytes += waiting[count].PayloadBytes) <= TransactionBytesMax)
             count++;
@@ -105,6 +111,14 @@ internal sealed class BatchRules(ContendedSlots contended)
     /// <summary>Counts the requests up to the first one that must wait for another shard.</summary>
     public int CountOrdered(ReadOnlySpan<ClientRequest> waiting, PipelineOrder order)
     {
+        var reads = 0;
+        while (order == PipelineOrder.Strict && reads < waiting.Length && ReadOrder.Covers(waiting[reads]))
+            reads++;
+        return reads == waiting.Length ? reads : Math.Max(reads, CountUnvalidated(waiting, order));
+    }
+
+    private int CountUnvalidated(ReadOnlySpan<ClientRequest> waiting, PipelineOrder order)
+    {
         // Each is 0, the only such shard, or -1 for several.
         var (written, exclusive) = (0, 0);
         var hasContention = order == PipelineOrder.Writes && contended.HasAny;
@@ -117,7 +131,7 @@ internal sealed class BatchRules(ContendedSlots contended)
                 continue;
             var staysAlone = order == PipelineOrder.Strict || (hasContention && contended.MayContain(next));
             if ((exclusive != 0 && exclusive != shard) || (written != 0 && written != shard
-                && (staysAlone || (order != PipelineOrder.Shard && HandsOver(next, order)))))
+                && (staysAlone || (order == PipelineOrder.Writes && HandsOver(next)))))
                 return count;
             written = written == 0 || written == shard ? shard : -1;
             // A script that turns out to need other shards runs again, and later writes there must not be earlier.
@@ -161,15 +175,14 @@ internal sealed class BatchRules(ContendedSlots contended)
         Spec.Name: not (WatchCommand.Name or WatchCommand.OlderName),
     } && !request.Spec.Has(CommandFlags.ReportsUsage);
 
-    private static bool HandsOver(ClientRequest write, PipelineOrder order) => HandsOver(write.Spec)
+    private static bool HandsOver(ClientRequest write) => HandsOver(write.Spec)
         || write.Connection.Afterwards is not null
-        || (write.Script is { } script && MayHandOver(script, write.Level, order))
+        || (write.Script is { } script && MayHandOver(script, write.Level))
         || (write.Spec.Name == ExecCommand.Name && ExecCommand.Any(
             write.Arguments.List, static command => HandsOver(ShardCommands.Table.Resolve(command)!)));
 
     /// <summary>A script may do what its earlier runs did not, so they count only if a group keeps the order anyway.
     /// </summary>
-    private static bool MayHandOver(ScriptCall script, int level, PipelineOrder order) =>
-        order != PipelineOrder.Writes || !Features.OrderedReaders.IsEnabledAt(level)
+    private static bool MayHandOver(ScriptCall script, int level) => !Features.OrderedReaders.IsEnabledAt(level)
         || script.Reach == ScriptReach.Unknown || script.MayHandOver;
 }

@@ -11,7 +11,7 @@ namespace ShardStore.Node.Coordination.Forwarding;
 /// <summary>Encodes calls, each of which holds the requests that one client connection sends to one node at a time.
 /// <code>message: senderLoop (callId count request*)*, or receiverLoop (callId count reply*)*
 /// request: flags shard slot+1 [writer] [database] [lane round ordinal after [group]] arguments [scripts]
-/// reply: [Charged units] [HandsOver] outcome found missed bytes</code>
+/// reply: [Version version] [Charged units] [HandsOver] outcome found missed bytes</code>
 /// The bytes of a request that was not executed are empty, or an error line that may end in the leader's address.
 /// </summary>
 internal static class CallCodec
@@ -30,6 +30,7 @@ internal static class CallCodec
         Writer = 128,
         ForFollower = 256,
         Group = 512,
+        WantsVersion = 1024,
     }
 
     /// <summary>The values are sent to other nodes.</summary>
@@ -47,6 +48,9 @@ internal static class CallCodec
 
         /// <summary>Is followed by <see cref="Invocation.CausedUnits"/>, and then by the actual outcome.</summary>
         Charged = 5,
+
+        /// <summary>Is followed by <see cref="Invocation.ChangedVersion"/>, and then by the actual outcome.</summary>
+        Version = 6,
     }
 
     public static void WriteRequest(FrameBuffer message, ClientRequest request, ArgumentList scripts)
@@ -59,6 +63,7 @@ internal static class CallCodec
             | (request.Forwarding.MayHaveRun ? RequestFlags.MayHaveRun : 0)
             | (request.Forwarding.IsForFollower ? RequestFlags.ForFollower : 0)
             | (request.Ticket.Group != 0 ? RequestFlags.Group : 0)
+            | (request.WantsVersion ? RequestFlags.WantsVersion : 0)
             | (request.Writer != 0 ? RequestFlags.Writer : 0)));
         message.WriteNumber(request.ShardId);
         message.WriteNumber(request.Slot + 1);
@@ -89,6 +94,7 @@ internal static class CallCodec
         request.Options.IsNoTouch = flags.HasFlag(RequestFlags.NoTouch);
         request.Forwarding.MayHaveRun = flags.HasFlag(RequestFlags.MayHaveRun);
         request.Forwarding.IsForFollower = flags.HasFlag(RequestFlags.ForFollower);
+        request.WantsVersion = flags.HasFlag(RequestFlags.WantsVersion);
         request.ShardId = message.ReadInt(ShardMap.ShardIdMax);
         request.Slot = message.ReadInt(ShardMap.SlotCount) - 1;
         request.Writer = flags.HasFlag(RequestFlags.Writer) ? message.ReadNumber() : 0;
@@ -119,6 +125,11 @@ internal static class CallCodec
     public static void WriteReply(FrameBuffer message, ClientRequest request, bool isHeld = false)
     {
         request.WriteOutcome();
+        if (request.ChangedVersion != Invocation.UnknownVersion)
+        {
+            message.WriteNumber((int)Outcome.Version);
+            message.WriteNumber((long)request.ChangedVersion);
+        }
         if (request.CausedUnits > 0 && Features.ForwardedCharges.IsEnabledAt(request.Level))
         {
             message.WriteNumber((int)Outcome.Charged);
@@ -137,7 +148,12 @@ internal static class CallCodec
     /// whether it is held.</summary>
     public static bool ReadReply(ref MessageReader message, ClientRequest? request, ShardMap map)
     {
-        var outcome = (Outcome)message.ReadInt((int)Outcome.Charged);
+        var outcome = (Outcome)message.ReadInt((int)Outcome.Version);
+        if (outcome == Outcome.Version)
+        {
+            (var version, outcome) = (message.ReadNumber(), (Outcome)message.ReadInt((int)Outcome.Charged));
+            request?.ChangedVersion = (ulong)version;
+        }
         if (outcome == Outcome.Charged)
         {
             (var units, outcome) = (message.ReadInt(), (Outcome)message.ReadInt((int)Outcome.HandsOver));

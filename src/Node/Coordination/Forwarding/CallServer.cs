@@ -45,7 +45,6 @@ internal sealed class CallServer(IRequestLoop host, Gateway gateway, ReplicaRead
                 Answer(call);
         }
         _outbox.Flush();
-        replicaReads.Flush();
     }
 
     private void Execute(ServedCall call, ref MessageReader message)
@@ -86,19 +85,17 @@ internal sealed class CallServer(IRequestLoop host, Gateway gateway, ReplicaRead
     /// <summary>Returns the expected size of the reply.</summary>
     private int Submit(ServedCall call, ClientRequest request)
     {
-        if (request.Forwarding.IsForFollower)
+        var isForFollower = request.Forwarding.IsForFollower;
+        if ((!isForFollower || replicaReads.SuitsFollower(request)) && call.Source.TryRead(request, ReadProof.Deferred))
         {
-            if (gateway.Cluster.Map.Shard(request.ShardId)?.LeaderNode is > 0 and var leader
-                && gateway.Messenger.IsConnected(leader) && replicaReads.Accepts(request))
-                replicaReads.Add(call, leader, request);
-            else
-                request.Fail(RequestOutcome.Skipped);
-            return 0;
+            var bytes = request.Reply.Length;
+            call.Source.Finish(request);
+            return bytes;
         }
-        if (call.Source.TryRead(request))
+        if (isForFollower)
         {
-            request.Complete();
-            return request.Reply.Length;
+            request.Fail(RequestOutcome.Skipped);
+            return 0;
         }
         var expectedBytes = request.IsSlow ? SlowReplyBytes : 0;
         call.Source.Submit(request);
@@ -158,6 +155,8 @@ internal sealed class CallServer(IRequestLoop host, Gateway gateway, ReplicaRead
             var request = call.Requests[i];
             if (request.Outcome.IsFinal)
                 gateway.Hooks.OnServed(request, nowMicros);
+            if (request.Forwarding.IsForFollower && request.Outcome.IsFinal)
+                replicaReads.ServedCount++;
             // The sender must learn at once that its writes are committed, because it may hold other keys until then.
             var isHeld = request.Outcome == RequestOutcome.Answered && gateway.Holds.Delays(request);
             if (isHeld)
@@ -183,8 +182,7 @@ internal sealed class CallServer(IRequestLoop host, Gateway gateway, ReplicaRead
         gateway.Messenger.Send(node, MessageTopic.RepliesReleased, _release.Written, isUrgent: false);
     }));
 
-    private sealed class ServedCall(CallServer server, RequestSource source, ReplyBudget budget)
-        : IRequestOwner, IReadWaiter
+    private sealed class ServedCall(CallServer server, RequestSource source, ReplyBudget budget) : IRequestOwner
     {
         public int Open;
 
@@ -203,12 +201,6 @@ internal sealed class CallServer(IRequestLoop host, Gateway gateway, ReplicaRead
         {
             if (Interlocked.Decrement(ref Open) == 0)
                 server.OnFinished(this);
-        }
-
-        public void OnReadsEnded(ReadOnlySpan<ClientRequest> reads)
-        {
-            foreach (var read in reads)
-                read.Complete();
         }
     }
 }

@@ -11,13 +11,17 @@ namespace ShardStore.Node.Coordination.Forwarding;
 /// <summary>Takes the requests of one connection to the leaders of their shards, one batch at a time. An attempt
 /// submits the requests for this node directly and sends one call to each other node, and whatever it leaves unanswered
 /// is attempted again. To keep the order across attempts, a write names its predecessor in the shard, which enforces
-/// that, and a read's reply counts only if everything before it is answered. <see cref="BatchRules"/> does the rest. A
-/// request that spans shards runs while nothing else does. Owned by the connection's loop.</summary>
+/// that, and a read's reply counts only if everything before it is answered. <see cref="BatchRules"/> and
+/// <see cref="ReadOrder"/> do the rest. A request that spans shards runs while nothing else does. Owned by the
+/// connection's loop.</summary>
 public sealed class ForwardedClient : IReadWaiter
 {
     public const int BatchRequestsMax = 4096;
 
     private const long PatienceMicrosMin = 15_000_000;
+
+    /// <summary>However often their keys change, this many reads are sent at once.</summary>
+    private const int ReadWindowMin = 8;
 
     private readonly Forwarder _forwarder;
     private readonly Func<bool> _isBackedUp;
@@ -31,7 +35,9 @@ public sealed class ForwardedClient : IReadWaiter
     private bool _isActive;
     private bool _isRetry;
     private bool _isReassigned;
+    private bool _ordersReads;
     private int _startedCount;
+    private int _window;
     private int _openCalls;
     private int _openLocal;
     private int _insertAt = -1;
@@ -72,7 +78,7 @@ public sealed class ForwardedClient : IReadWaiter
             _batch.Insert(_insertAt++, new Attempt(request));
         else if (request.Level < CommandLevel.Release12)
             request.Fail("CLUSTERDOWN The standalone port requires all nodes to have started with 1.2.0 or later");
-        else if (MayReadAtOnce(request) && _source.TryRead(request))
+        else if (MayReadAtOnce(request) && _source.TryRead(request, ReadProof.Immediate))
             request.Complete();
         else
             Enqueue(request);
@@ -110,13 +116,14 @@ public sealed class ForwardedClient : IReadWaiter
         Route(map);
         if (!_isRetry)
             _forwarder.Followers.Redirect(Batch, map);
+        _openCalls += _forwarder.ReplicaReads.Serve(Batch, mayUseFollowers: !_isRetry, this) ? 1 : 0;
         for (var i = 0; i < _batch.Count; i++)
         {
             if (Batch[i] is { Node: 0 } or { IsSent: true })
                 continue;
             if (Batch[i].Node == Loop.Options.Node)
                 SubmitHere(Batch[i..]);
-            else if (_isRetry || !TryUseReplicas(Batch[i].Node, Batch[i..]))
+            else
                 Call(Batch[i].Node, Batch[i..]);
         }
         if (_openCalls == 0)
@@ -141,7 +148,7 @@ public sealed class ForwardedClient : IReadWaiter
             EndAttempt();
     }
 
-    void IReadWaiter.OnReadsEnded(ReadOnlySpan<ClientRequest> reads) => OnCallEnded();
+    void IReadWaiter.OnReadsEnded() => OnCallEnded();
 
     /// <summary>Whether a shard that the node was asked about has since elected a leader elsewhere.</summary>
     internal bool HasLeaderLeft(int node) => _batch.Exists(attempt => attempt.Node == node
@@ -166,7 +173,7 @@ public sealed class ForwardedClient : IReadWaiter
     /// <summary>Returns true if the whole batch is one transaction across shards.</summary>
     private bool StartBatch()
     {
-        (_isRetry, _isReassigned, _progressMicros) = (false, false, Loop.NowMicros);
+        (_isRetry, _isReassigned, _progressMicros, _window) = (false, false, Loop.NowMicros, BatchRequestsMax);
         var queued = CollectionsMarshal.AsSpan(_queued);
         var (rules, order) = (_forwarder.Rules, Order);
         var together = rules.CountTransaction(queued, order, _forwarder.Map.Changes);
@@ -196,12 +203,15 @@ public sealed class ForwardedClient : IReadWaiter
             _batch.RemoveRange(0, countFromBatch);
         if (isSkipped && requests.Count > 1)
             _queued.InsertRange(0, requests);
+        var hasLostWrite = !isSkipped && requests.Exists(static each => each.Outcome.IsTimeout && IsOrdered(each));
         foreach (var request in requests)
         {
             request.Forwarding.RunsAlone = isSkipped;
             if (!isSkipped)
                 request.Complete();
         }
+        if (hasLostWrite && Order == PipelineOrder.Strict)
+            DropAll();
         _progressMicros = Loop.NowMicros;
         Continue(afterPause: false);
     }
@@ -237,7 +247,9 @@ public sealed class ForwardedClient : IReadWaiter
         var count = !_isReassigned ? _batch.Count : _forwarder.Rules.CountOrdered(
             [.. _batch.Select(static each => each.Request)], Order);
         var isGrouped = _group?.IsOpen == true || BatchRules.NeedsGroup(Batch, Order);
-        foreach (ref var attempt in Batch[..Math.Min(count, BatchRequestsMax)])
+        count = Math.Min(count, _window);
+        _ordersReads = Order == PipelineOrder.Strict && _forwarder.ReadOrder.Begin(Batch[..count]);
+        foreach (ref var attempt in Batch[..count])
         {
             var request = attempt.Request;
             if (request.Forwarding.IsCrossShard)
@@ -270,11 +282,6 @@ public sealed class ForwardedClient : IReadWaiter
                 continue;
             var request = attempt.Request;
             (request.Outcome, request.SubmittedMicros) = (RequestOutcome.Answered, nowMicros);
-            if (_source.TryRead(request))
-            {
-                room -= request.Reply.Length;
-                continue;
-            }
             room -= request.IsSlow ? CallServer.SlowReplyBytes : 0;
             request.Script?.Range = attempt.Shard!.Range;
             request.Forwarding.OnAttemptEnded = _onLocalEnded;
@@ -282,31 +289,6 @@ public sealed class ForwardedClient : IReadWaiter
             _source.Submit(request);
         }
         _openCalls += Interlocked.Decrement(ref _openLocal) > 0 ? 1 : 0;
-    }
-
-    /// <summary>
-    /// Takes all requests for a node or none, because a follower's reply could be older than the leader's reply to an
-    /// earlier request.
-    /// </summary>
-    private bool TryUseReplicas(int node, Span<Attempt> attempts)
-    {
-        // Eviction and OBJECT IDLETIME must see a use at once, and only the leader's record of it counts.
-        if (_forwarder.Gateway.Accesses.CountsReads || _forwarder.Gateway.Messenger.IsBackedUp(node))
-            return false;
-        foreach (ref var attempt in attempts)
-        {
-            if (attempt.Node == node && !_forwarder.ReplicaReads.Accepts(attempt.Request))
-                return false;
-        }
-        foreach (ref var attempt in attempts)
-        {
-            if (attempt.Node != node)
-                continue;
-            (attempt.Node, attempt.IsSent) = (0, true);
-            _forwarder.ReplicaReads.Add(this, node, attempt.Request);
-        }
-        _openCalls++;
-        return true;
     }
 
     private void Call(int node, Span<Attempt> attempts)
@@ -330,15 +312,18 @@ public sealed class ForwardedClient : IReadWaiter
     private void EndAttempt()
     {
         var count = _batch.Count;
-        CompleteAnswered();
+        var hasFailures = CompleteAnswered();
         var hasProgress = _batch.Count < count;
+        // Keys that change all the time must not make each attempt repeat a long batch.
+        if (hasProgress && (_ordersReads || _window < BatchRequestsMax))
+            _window = Math.Clamp(2 * (count - _batch.Count), ReadWindowMin, BatchRequestsMax);
         if (hasProgress)
             _progressMicros = Loop.NowMicros;
         else if (_isRetry && IsAbandoned())
             DropAll();
         else if (Loop.NowMicros - _progressMicros > PatienceMicros)
-            GiveUp();
-        _forwarder.RetryCount += _batch.Count;
+            TimeOut();
+        _forwarder.RetryCount += hasFailures ? _batch.Count : 0;
         Continue(afterPause: _isRetry && !hasProgress);
     }
 
@@ -362,9 +347,10 @@ public sealed class ForwardedClient : IReadWaiter
             _group.End(_forwarder.Gateway.Messenger, _forwarder.Message);
     }
 
-    private void CompleteAnswered()
+    /// <summary>Returns whether a request was not answered, as opposed to a reply that came out of order.</summary>
+    private bool CompleteAnswered()
     {
-        var left = 0;
+        var (left, lateShard, hasFailures) = (0, 0, false);
         foreach (var attempt in Batch)
         {
             var request = attempt.Request;
@@ -374,8 +360,12 @@ public sealed class ForwardedClient : IReadWaiter
                 request.Forwarding.IsCrossShard = request.Reply.Written.SequenceEqual(TransactionStep.Promoted);
                 script.Reach = request.Forwarding.IsCrossShard ? ScriptReach.OtherShards : ScriptReach.OwnShard;
             }
-            if (outcome.IsFinal && !request.Forwarding.IsCrossShard && (request.IsWrite || left == 0))
+            var isAnswered = outcome.IsFinal && !request.Forwarding.IsCrossShard;
+            var isInOrder = isAnswered && (!_ordersReads || _forwarder.ReadOrder.Accepts(attempt, ref lateShard));
+            hasFailures |= !isAnswered && (attempt.Shard is not null || _window == BatchRequestsMax);
+            if (isInOrder && (request.IsWrite || left == 0))
             {
+                _forwarder.ReplicaReads.ServedCount += request.Forwarding.IsForFollower && attempt.Node == 0 ? 1 : 0;
                 request.Forwarding.WasForwarded = attempt.Node != 0;
                 _forwarder.Complete(request, attempt.Held);
                 continue;
@@ -390,6 +380,7 @@ public sealed class ForwardedClient : IReadWaiter
             _batch[left++] = new Attempt(request);
         }
         _batch.RemoveRange(left, _batch.Count - left);
+        return hasFailures;
     }
 
     /// <summary>The client has gone, and dropping its requests leaves no later effect without an earlier one.</summary>
@@ -397,6 +388,18 @@ public sealed class ForwardedClient : IReadWaiter
         && _batch.Count == _startedCount
         && (_batch.TrueForAll(static each => !each.Request.Forwarding.MayHaveRun)
             || _batch.TrueForAll(each => each.Request.ShardId == first.ShardId));
+
+    private static bool IsOrdered(ClientRequest request) =>
+        request is { IsWrite: true, Forwarding.MayCrossShards: true };
+
+    /// <summary>The requests that were pipelined behind a write must not take effect without it.</summary>
+    private void TimeOut()
+    {
+        if (Order == PipelineOrder.Strict && _batch.Exists(static each => IsOrdered(each.Request)))
+            DropAll();
+        else
+            GiveUp();
+    }
 
     private void DropAll()
     {

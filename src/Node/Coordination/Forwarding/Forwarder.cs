@@ -36,7 +36,8 @@ internal sealed class Forwarder
         // Both must differ from those of other loops, other nodes and this node's earlier processes.
         Lanes = new WriteLanes(loop.NextSeed());
         _lastCallId = (long)(loop.NextSeed() >> 16);
-        ReplicaReads = new ReplicaReads(loop, replicas, gateway.Messenger, _lastCallId);
+        ReplicaReads = new ReplicaReads(loop, gateway, replicas);
+        ReadOrder = new ReadOrder(replicas);
         Rules = new BatchRules(gateway.Contended);
         Leaders = new LeaderFinder(gateway);
         Followers = new ZoneFollowers(gateway, Leaders);
@@ -47,6 +48,7 @@ internal sealed class Forwarder
     public WriteLanes Lanes { get; }
     public LeaderFinder Leaders { get; }
     public ReplicaReads ReplicaReads { get; }
+    public ReadOrder ReadOrder { get; }
     public ZoneFollowers Followers { get; }
     public ShardMap Map => _gateway.Cluster.Map;
     public Gateway Gateway => _gateway;
@@ -141,7 +143,6 @@ internal sealed class Forwarder
             client.Send();
         Lanes.EndTurn();
         _outbox.Flush();
-        ReplicaReads.Flush();
     }
 
     private void Tick(long nowMicros)
@@ -149,7 +150,6 @@ internal sealed class Forwarder
         foreach (var client in _paused)
             Schedule(client);
         _paused.Clear();
-        ReplicaReads.Tick(nowMicros);
         foreach (var (id, held) in _heldCalls)
         {
             // No key is held for longer, so the message was lost.

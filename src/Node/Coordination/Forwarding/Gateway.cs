@@ -45,10 +45,9 @@ public sealed class Gateway
         _settlements = [.. _forwarders.Select(forwarder => new SettlementSender(forwarder))];
         Handle(MessageTopic.ForwardedCalls, (loop, node, message) => _servers[loop].OnCalls(node, message));
         Handle(MessageTopic.ForwardedReplies, (loop, _, message) => _forwarders[loop].OnReplies(message));
-        Handle(
+        messenger.Handle(
             MessageTopic.ReadIndexRequests,
-            (loop, node, message) => _forwarders[loop].ReplicaReads.OnQuestion(node, message));
-        Handle(MessageTopic.ReadIndexes, (loop, _, message) => _forwarders[loop].ReplicaReads.OnAnswer(message));
+            (node, message) => ReplicaReads.RefuseReadIndexes(messenger, node, message));
         Handle(MessageTopic.RepliesReleased, (loop, _, message) => _forwarders[loop].OnRepliesReleased(message));
         messenger.Handle(MessageTopic.GroupCommitted, (_, message) => Holds.Release(WriteGroup.Read(message)));
         var first = _forwarders[0].Loop;

@@ -16,7 +16,7 @@ internal sealed class ZoneFollowers(Gateway gateway, LeaderFinder leaders)
     /// reply to an earlier request.</summary>
     public void Redirect(Span<Attempt> batch, ShardMap map)
     {
-        if (!HasNeighbors(map) || gateway.Accesses.CountsReads || !Features.Topology.IsEnabledAt(map.Level))
+        if (!HasNeighbors(map) || gateway.Accesses.CountsReads || !Features.QuorumReads.IsEnabledAt(map.Level))
             return;
         _shardsOnLeader.Clear();
         foreach (ref var attempt in batch)

@@ -63,7 +63,7 @@ internal sealed class CommandPrerequisites(RespConnection connection)
     {
         if (!pushed.IsOutdated(_session.LastUsedMicros))
         {
-            if (!pushed.Precede(command, arguments, _session.Server.Live.PipelineOrder))
+            if (!pushed.Precede(command, arguments))
                 return true;
             if (!isIdle || (pushed.TakeNext() is { } key && TryStart(_session.Server.Questions.ServeWaiters, key)))
                 return false;

@@ -102,8 +102,10 @@ public sealed class ConfigValues
             value => live.IdleSecondsMax = (int)value),
         ConfigRow.Of("pipeline-order", () => live.PipelineOrder.ToString().ToLowerInvariant(),
             static text => text.ToLowerInvariant() is "shard" or "queues" or "writes" or "strict"
-                ? null : "argument must be 'shard', 'queues', 'writes' or 'strict'",
-            text => live.PipelineOrder = Enum.Parse<PipelineOrder>(text, ignoreCase: true)),
+                ? null : "argument must be 'strict', 'writes' or 'shard'",
+            // Earlier releases had "queues", whose order is part of "writes".
+            text => live.PipelineOrder = Enum.TryParse<PipelineOrder>(text, ignoreCase: true, out var order)
+                ? order : PipelineOrder.Writes),
         ConfigRow.Of("split-transactions", () => live.SplitsTransactions ? "yes" : "no",
             static text => text.ToLowerInvariant() is "yes" or "no" ? null : "argument must be 'yes' or 'no'",
             text => live.SplitsTransactions = text.Equals("yes", StringComparison.OrdinalIgnoreCase)),

@@ -22,7 +22,7 @@ public sealed class LiveSettings(KeyEvents events, MemoryLimit memory)
     /// <summary>slowlog-log-slower-than. Unit: microseconds; below 0 = nothing is slow.</summary>
     public long SlowMicrosMin { get; set; } = 10_000;
 
-    public PipelineOrder PipelineOrder { get; set; } = PipelineOrder.Writes;
+    public PipelineOrder PipelineOrder { get; set; } = PipelineOrder.Strict;
 
     /// <summary>databases. It is set only when the node starts.</summary>
     public int DatabaseCount { get; set; } = DatabaseCommands.DefaultCount;

@@ -243,8 +243,8 @@ internal sealed class RequestPipeline(
             EndRun();
         if (_session.Blocked is not null)
             EndTurn();
-        if (request.IsSlow)
-            _recentReplyBytesMax = Math.Max(_recentReplyBytesMax, SlowReplyBytes);
+        _recentReplyBytesMax =
+            Math.Max(_recentReplyBytesMax, request.IsSlow ? SlowReplyBytes : submitter.TakeLargestReply());
         IsInputOver = _session.IsClosing;
     }
 

@@ -14,6 +14,7 @@ internal sealed class RequestSubmitter(IRequestRouter router, int loop)
 {
     private readonly RequestSource _source = new(router, loop);
     private readonly List<ClientRequest> _run = [];
+    private int _largestReplyBytes;
 
     /// <summary>Takes the place of the router on the standalone port.</summary>
     public ForwardedClient? Forwarding { get; set; }
@@ -29,7 +30,15 @@ internal sealed class RequestSubmitter(IRequestRouter router, int loop)
 
     public int RunLength => _run.Count;
 
-    public bool IsIdle => _source.IsIdle && _run.Count == 0;
+    public bool IsIdle => _source is { IsIdle: true, HasUnconfirmed: false } && _run.Count == 0;
+
+    /// <summary>Returns the size of the largest reply since the last call. Until a read is confirmed, its connection
+    /// has no other way to know how much memory its replies take.</summary>
+    public int TakeLargestReply()
+    {
+        (var bytes, _largestReplyBytes) = (_largestReplyBytes, 0);
+        return bytes;
+    }
 
     public void Submit(ClientRequest request)
     {
@@ -49,9 +58,11 @@ internal sealed class RequestSubmitter(IRequestRouter router, int loop)
         if (_run.Count == 0)
             return false;
         var run = CollectionsMarshal.AsSpan(_run);
-        var (answered, isSlow) = (router.Read(loop, run), false);
+        // The standalone port also keeps the order across shards, so it confirms reads in its own batches.
+        var proof = Forwarding is null ? ReadProof.Deferred : ReadProof.Immediate;
+        var (answered, isSlow) = (router.Read(loop, run, proof), false);
         foreach (var read in run[..answered])
-            read.Complete();
+            Finish(read);
         foreach (var read in run[answered..])
         {
             Send(read);
@@ -61,11 +72,18 @@ internal sealed class RequestSubmitter(IRequestRouter router, int loop)
         return isSlow;
     }
 
+    private void Finish(ClientRequest read)
+    {
+        _largestReplyBytes = Math.Max(_largestReplyBytes, read.Reply.Length);
+        _source.Finish(read);
+    }
+
     private void Send(ClientRequest request)
     {
-        if (Forwarding is null && !request.IsSlow && _source.TryRead(request))
+        if (Forwarding is null && !request.IsSlow && _source.TryRead(request, ReadProof.Deferred))
         {
-            request.Complete();
+            SubmittedCount += request.Forwarding.Unconfirmed is null && !_source.HasUnconfirmed ? 0 : 1;
+            Finish(request);
             return;
         }
         SubmittedCount++;

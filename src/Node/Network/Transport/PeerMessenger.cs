@@ -24,6 +24,8 @@ public enum MessageTopic : byte
     RepliesReleased = 15,
     ContendedSlots = 16,
     KeyUsage = 17,
+    TermRequests = 20,
+    Terms = 21,
 }
 
 /// <summary>Exchanges messages of any size with other nodes. They arrive in order, and are lost only together with the

@@ -29,14 +29,9 @@ public sealed class Hibernation(ReplicaHost host)
     internal void Look(ReplicaGroup group, long nowMicros)
     {
         var raft = group.Raft;
-        // Reads under a lease bypass the consensus core, and the metadata group never sleeps.
+        // Most reads bypass the consensus core, and the metadata group never sleeps.
         if (raft.Role == RaftRole.Leader && (group.Leased?.TakeWasRead() != false || !IsAllowed))
-        {
             raft.Wake(nowMicros, nowMicros);
-            // Without followers, no heartbeat reply causes the renewed lease to be published.
-            if (raft.Configuration.Voters.Length == 1)
-                group.PublishLease();
-        }
         if (!raft.IsAsleep)
             return;
         if (raft.Role != RaftRole.Leader)

@@ -14,6 +14,7 @@ internal sealed class LeasedReader : IRecordReader
     private readonly ReadContext _context;
     private StoreRead _last;
     private bool _mayWait;
+    private int _unreported;
 
     public LeasedReader(IStoreReader store, DeletionHistory deletions, MeterPart meter)
     {
@@ -76,17 +77,47 @@ internal sealed class LeasedReader : IRecordReader
         return IsSure ? size : WriteSize.Unknown;
     }
 
-    /// <summary>
-    /// A read may take less than a microsecond, but the rounding errors cancel out in the sums. The reads of a run
-    /// share its time. Those of a follower are demand for the leader to count.
-    /// </summary>
-    public void Count(ClientRequest request, long startMicros, long nowMicros, int runLength = 1)
+    /// <summary>Decides about a read that has its reply: it is current, stays unconfirmed, or is discarded.</summary>
+    /// <param name="request">The read.</param>
+    /// <param name="proof">What its caller accepts.</param>
+    /// <param name="nowMicros">A time after the read.</param>
+    /// <param name="untilMicros">The end of the lease that the replica had after the read.</param>
+    public bool TryEnd(ClientRequest request, ReadProof proof, long nowMicros, long untilMicros)
     {
-        if (request.Forwarding.ReadIndex == 0)
-            Meter.AddRead(request.PayloadBytes, request.Reply.Length);
-        request.CpuTicks = (nowMicros - startMicros) * (Stopwatch.Frequency / 1_000_000) / runLength;
+        var isCurrent = nowMicros < untilMicros || proof == ReadProof.Given;
+        if (!isCurrent && request.MayAwaitQuorum(proof))
+            return true;
+        request.Forwarding.Unconfirmed = null;
+        if (isCurrent)
+            CountServed(request, nowMicros, isLeader: true);
+        else
+            request.DiscardReply();
+        return isCurrent;
+    }
+
+    /// <summary>A read may take less than a microsecond, but the rounding errors cancel out in the sums. The reads of a
+    /// run share its time.</summary>
+    public void CountWork(ClientRequest request, long micros, int runLength = 1)
+    {
+        request.CpuTicks = micros * (Stopwatch.Frequency / 1_000_000) / runLength;
         Meter.AddCpuTicks(request.CpuTicks);
+    }
+
+    /// <summary>The reads of a follower are demand for the leader to count.</summary>
+    public void CountServed(ClientRequest request, long nowMicros, bool isLeader)
+    {
+        if (isLeader)
+            Meter.AddRead(request.PayloadBytes, request.Reply.Length);
+        else
+            _unreported++;
         Meter.Latency.Record(nowMicros - request.SubmittedMicros);
+    }
+
+    /// <summary>Returns how many reads a follower has served since the last call.</summary>
+    public int TakeUnreported()
+    {
+        (var count, _unreported) = (_unreported, 0);
+        return count;
     }
 
     bool IRecordReader.TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into)

@@ -6,7 +6,7 @@ using ShardStore.Storage;
 
 namespace ShardStore.Node.Shards.Replication;
 
-/// <summary>What came of a read under a lease.</summary>
+/// <summary>What came of a read on a connection's loop.</summary>
 public enum LeasedRead
 {
     Refused,
@@ -16,10 +16,10 @@ public enum LeasedRead
     Slow,
 }
 
-/// <summary>Lets the loops that connections live on read a shard themselves while its leader holds a lease. The shard's
-/// own loop says until when, and takes it back before a message leaves that could end the lease or show more than the
-/// store has. A read counts only if lease and content were the same after it as before; else the shard's loop
-/// answers. A follower is read in the same way, with a read index from the leader in place of the lease.</summary>
+/// <summary>Lets the loops that connections live on read a replica themselves. The shard's own loop says whether they
+/// may, and takes that back before a message leaves that could elect another leader or show more than the store has. A
+/// read counts only if permission and content were the same after it as before; else the shard's loop answers. Unless
+/// the leader has a lease or is the only voter, other replicas must then confirm the read.</summary>
 public sealed class LeasedReads(
     PageCache[] pages, ShardMeter meter, IClock clock, KeyHolds holds, ReaderBudget budget)
 {
@@ -27,13 +27,17 @@ public sealed class LeasedReads(
     private readonly LeasedReader?[] _readers = new LeasedReader?[pages.Length + 1];
     private IKeyValueStore? _store;
     private ShardIntents? _intents;
+    private volatile DeletionHistory? _deletions;
+    private volatile ReplicaView? _view;
+    // The same view while the replica may be read, and otherwise null.
+    private volatile ReplicaView? _readable;
     private long _untilMicros;
     private long _clockMs;
     private long _aheadMs;
     // Odd while an entry is being applied.
     private long _version;
     private ulong _commitIndex;
-    private ulong _followerIndex;
+    private ulong _appliedIndex;
     private volatile bool _isCaughtUp;
     private volatile bool _isFollowerWanted;
     // Otherwise, only the shard's own loop has a reader, and answers for the others.
@@ -45,18 +49,40 @@ public sealed class LeasedReads(
     /// <summary>Followers open their readers only when the standalone port first asks for them.</summary>
     public bool IsFollowerWanted => _isFollowerWanted;
 
+    /// <summary>Null unless the replica is running. Any thread.</summary>
+    public ReplicaView? View => _view;
+
+    /// <summary>The shard has applied the writes up to this version. Any thread.</summary>
+    public ulong Version => _deletions?.Version ?? 0;
+
     private int Loops => pages.Length;
 
-    /// <summary>Must be set before an entry is applied, and before a lease is published. Shard's loop.</summary>
+    /// <summary>Must be set before an entry is applied, and before reads are allowed. Shard's loop.</summary>
     public void PublishCommit(ulong index) => Volatile.Write(ref _commitIndex, index);
 
-    /// <summary>The index that a follower has applied, or 0 if it must not be read. Shard's loop.</summary>
-    public void PublishApplied(ulong index, bool isCaughtUp, ShardReplica machine)
+    /// <summary>Must be called before a message of a later term leaves. Shard's loop.</summary>
+    public void PublishView(ReplicaView? view) => _view = view;
+
+    /// <summary>Allows reads of the current <see cref="View"/>. Shard's loop.</summary>
+    /// <param name="machine">What is read.</param>
+    /// <param name="appliedIndex">How much of the log it has.</param>
+    /// <param name="untilMicros">Until then, a read needs no confirmation.</param>
+    /// <param name="isCaughtUp">A follower has applied its whole log, and can answer from memory.</param>
+    public void Allow(ShardReplica machine, ulong appliedIndex, long untilMicros, bool isCaughtUp = false)
     {
-        if (index != 0)
-            OpenIfNew(machine.Store);
-        Volatile.Write(ref _followerIndex, index);
-        _isCaughtUp = index != 0 && isCaughtUp && _isShared;
+        OpenIfNew(machine.Store);
+        PublishState(machine);
+        Volatile.Write(ref _appliedIndex, appliedIndex);
+        Volatile.Write(ref _untilMicros, untilMicros);
+        (_readable, _isCaughtUp) = (_view, isCaughtUp && _isShared);
+    }
+
+    /// <summary>Shard's loop.</summary>
+    public void Forbid(ShardReplica machine)
+    {
+        (_readable, _isCaughtUp) = (null, false);
+        Volatile.Write(ref _untilMicros, 0);
+        PublishState(machine);
     }
 
     /// <summary>Whether this follower will probably have applied the leader's next read index. Any loop.</summary>
@@ -67,26 +93,14 @@ public sealed class LeasedReads(
         return _isCaughtUp;
     }
 
-    /// <summary>
-    /// Returns an index that covers every write which anyone has seen, or 0 without a lease. It also counts the reads
-    /// that the follower has served since it last asked. Any loop.
-    /// </summary>
-    public ulong GrantReadIndex(int loop, int readsServed)
+    /// <summary>Returns an index that covers every write which anyone has seen unless a later leader exists, or 0. It
+    /// also counts the reads that a follower has served since it last asked. Any thread.</summary>
+    public ulong GrantReadIndex(ReplicaView leader, int readsServed)
     {
-        var untilMicros = Volatile.Read(ref _untilMicros);
-        var index = Volatile.Read(ref _commitIndex);
-        Volatile.Read(ref _readers[loop])?.Meter.AddReadsElsewhere(readsServed);
+        if (readsServed > 0)
+            meter.AddReadsElsewhere(readsServed);
         NoteRead();
-        return _isShared && clock.MonotonicMicros < untilMicros ? index : 0;
-    }
-
-    /// <summary>The lease as it stands; 0 = none. Shard's loop.</summary>
-    public void Publish(long untilMicros, ShardReplica machine)
-    {
-        if (untilMicros != 0)
-            OpenIfNew(machine.Store);
-        (_clockMs, _aheadMs, _intents) = (machine.ClockMs, machine.AheadMs, machine.Commands.Intents);
-        Volatile.Write(ref _untilMicros, untilMicros);
+        return _readable == leader ? Volatile.Read(ref _commitIndex) : 0;
     }
 
     /// <summary>Returns the budget of a replica that has been removed. Shard's loop.</summary>
@@ -120,22 +134,17 @@ public sealed class LeasedReads(
 
     /// <summary>Any loop, one call at a time for each. Unless it is answered nothing has happened, and the shard's loop
     /// must answer.</summary>
-    public LeasedRead TryRead(int loop, ClientRequest request)
+    public LeasedRead TryRead(int loop, ClientRequest request, ReadProof proof)
     {
-        if (ValidUntil(request) == 0)
+        if (ViewFor(request, proof) is null)
             return LeasedRead.Refused;
         var start = clock.MonotonicMicros;
-        var result = Execute(loop, request, start, out var untilMicros);
+        var result = Execute(loop, request, proof, start, out var untilMicros);
         if (result != LeasedRead.Answered)
             return result;
         var now = clock.MonotonicMicros;
-        if (now >= untilMicros)
-        {
-            Discard(request);
-            return LeasedRead.Refused;
-        }
-        ReaderOf(loop).Count(request, start, now);
-        return LeasedRead.Answered;
+        ReaderOf(loop).CountWork(request, now - start);
+        return ReaderOf(loop).TryEnd(request, proof, now, untilMicros) ? LeasedRead.Answered : LeasedRead.Refused;
     }
 
     internal LeasedReader ReaderOf(int loop) => _readers[loop]!;
@@ -143,28 +152,29 @@ public sealed class LeasedReads(
     /// <summary>Null until the replica may first be read.</summary>
     internal LeasedReader? FindReader(int loop) => Volatile.Read(ref _readers[loop]);
 
-    /// <summary>
-    /// The reply counts only if a later reading of the clock is before <paramref name="untilMicros"/>.
-    /// </summary>
-    internal LeasedRead Execute(int loop, ClientRequest request, long startMicros, out long untilMicros)
+    /// <summary>If the read is answered, <see cref="LeasedReader.TryEnd"/> must follow.</summary>
+    internal LeasedRead Execute(
+        int loop, ClientRequest request, ReadProof proof, long startMicros, out long untilMicros)
     {
         untilMicros = 0;
         var version = Volatile.Read(ref _version);
-        if (ValidUntil(request) == 0 || (version & 1) != 0
+        if (ViewFor(request, proof) is not { } view || (version & 1) != 0
             || Volatile.Read(ref _readers[loop]) is not { } reader || _intents!.Blocks(request))
             return LeasedRead.Refused;
+        var appliedIndex = Volatile.Read(ref _appliedIndex);
         var isAnswered = reader.TryRead(request, TimeAt(startMicros), Volatile.Read(ref _clockMs), pages[loop]);
         Volatile.ReadBarrier();
-        untilMicros = ValidUntil(request);
-        if (isAnswered && Volatile.Read(ref _version) == version && !holds.Delays(request))
+        untilMicros = Volatile.Read(ref _untilMicros);
+        if (isAnswered && _readable == view && Volatile.Read(ref _version) == version && !holds.Delays(request))
         {
+            (request.Forwarding.Unconfirmed, request.Forwarding.AppliedIndex) = (view, appliedIndex);
             pages[loop].Confirm();
             NoteRead();
             return LeasedRead.Answered;
         }
         if (reader.IsClosed)
             Volatile.Write(ref _isStale, true);
-        Discard(request);
+        request.DiscardReply();
         request.IsSlow = reader.IsSlow;
         return reader.IsSlow ? LeasedRead.Slow : LeasedRead.Refused;
     }
@@ -181,12 +191,14 @@ public sealed class LeasedReads(
         Volatile.ReadBarrier();
         if (isAnswered && (!reader.UsedPages || ((version & 1) == 0 && Volatile.Read(ref _version) == version)))
         {
-            reader.Count(request, start, clock.MonotonicMicros);
+            var now = clock.MonotonicMicros;
+            reader.CountWork(request, now - start);
+            reader.CountServed(request, now, isLeader: true);
             return true;
         }
         if (reader.IsClosed)
             Volatile.Write(ref _isStale, true);
-        Discard(request);
+        request.DiscardReply();
         return false;
     }
 
@@ -197,7 +209,7 @@ public sealed class LeasedReads(
             return LeasedRead.Refused;
         var reader = OwnReader(loop);
         reader.TryRead(request, TimeAt(clock.MonotonicMicros), _clockMs);
-        Discard(request);
+        request.DiscardReply();
         return reader.IsSlow ? LeasedRead.Slow : LeasedRead.Refused;
     }
 
@@ -217,15 +229,13 @@ public sealed class LeasedReads(
 
     private long TimeAt(long nowMicros) => clock.WallMsAt(nowMicros) + Volatile.Read(ref _aheadMs);
 
-    private long ValidUntil(ClientRequest request) =>
-        request.Forwarding.ReadIndex == 0 ? Volatile.Read(ref _untilMicros)
-        : request.Forwarding.ReadIndex <= Volatile.Read(ref _followerIndex) ? long.MaxValue : 0;
+    private ReplicaView? ViewFor(ClientRequest request, ReadProof proof) =>
+        _readable is { } view && (view.IsLeader || request.Forwarding.IsForFollower)
+        && (proof == ReadProof.Given || request.MayAwaitQuorum(proof) || Volatile.Read(ref _untilMicros) != 0)
+            ? view : null;
 
-    internal static void Discard(ClientRequest request)
-    {
-        request.Reply.Clear();
-        request.Failure = null;
-    }
+    private void PublishState(ShardReplica machine) => (_clockMs, _aheadMs, _intents, _deletions) =
+        (machine.ClockMs, machine.AheadMs, machine.Commands.Intents, machine.Store.Deletions);
 
     private void OpenIfNew(IKeyValueStore store)
     {

@@ -52,37 +52,35 @@ public sealed class ReadBoard(int loops, IClock clock)
     /// Answers a command that only reads keys of one shard, on the loop of its connection. If it returns false, the
     /// shard's loop must answer.
     /// </summary>
-    public bool TryAnswer(int loop, ClientRequest request) =>
-        request.Spec.ReadsKeysOnly && Find(request.ShardId)?.TryRead(loop, request) == LeasedRead.Answered;
+    public bool TryAnswer(int loop, ClientRequest request, ReadProof proof) =>
+        request.Spec.ReadsKeysOnly && Find(request.ShardId)?.TryRead(loop, request, proof) == LeasedRead.Answered;
 
     /// <summary>
-    /// Returns how many reads of a run it has answered, from the first on. One reading of the clock confirms all their
-    /// leases.
+    /// Returns how many reads of a run it has answered, from the first on. They share their readings of the clock.
     /// </summary>
-    public int Answer(int loop, ReadOnlySpan<ClientRequest> run)
+    public int Answer(int loop, ReadOnlySpan<ClientRequest> run, ReadProof proof)
     {
-        var readers = default(RunReaders);
-        var (count, startMicros, untilMicros) = (0, clock.MonotonicMicros, long.MaxValue);
+        var (readers, count, startMicros) = (default(RunReaders), 0, clock.MonotonicMicros);
+        Span<long> untilMicros = stackalloc long[IRequestRouter.RunReadsMax];
         if (run.Length > 1)
             Prefetch(loop, run);
         foreach (var read in run)
         {
             if (Find(read.ShardId) is not { } shard
-                || shard.Execute(loop, read, startMicros, out var leaseMicros) != LeasedRead.Answered)
+                || shard.Execute(loop, read, proof, startMicros, out untilMicros[count]) != LeasedRead.Answered)
                 break;
-            untilMicros = Math.Min(untilMicros, leaseMicros);
             readers[count++] = shard.ReaderOf(loop);
         }
-        var nowMicros = clock.MonotonicMicros;
-        var isLeased = nowMicros < untilMicros;
+        var (nowMicros, answered) = (clock.MonotonicMicros, 0);
         for (var i = 0; i < count; i++)
         {
-            if (isLeased)
-                readers[i].Count(run[i], startMicros, nowMicros, count);
-            else
-                LeasedReads.Discard(run[i]);
+            readers[i].CountWork(run[i], nowMicros - startMicros, count);
+            // After one read is discarded, the later ones must be too.
+            var isNext = answered == i;
+            if (readers[i].TryEnd(run[i], isNext ? proof : ReadProof.Immediate, nowMicros, isNext ? untilMicros[i] : 0))
+                answered++;
         }
-        return isLeased ? count : 0;
+        return answered;
     }
 
     /// <summary>A lookup waits for memory twice, for its bucket and for its record. The waits of a run overlap.

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using ShardStore.Node.Shards.Requests;
 using ShardStore.Raft;
 using ShardStore.Storage;
 
@@ -106,6 +107,10 @@ public sealed class ReplicaGroup
     /// <summary>Called for each answer to <c>Raft.ReadIndex</c>.</summary>
     public Action<ReadState>? OnReadState { get; set; }
 
+    private bool IsFollowing => Raft.Role == RaftRole.Follower && !Raft.Leader.IsNone;
+
+    private bool IsCaughtUp => Raft.AppliedIndex == Raft.LastIndex && Shard!.Store.IsInMemory;
+
     private (RaftRole Role, ReplicaId Leader, Term Term) _lastSeen;
 
     /// <summary>The start of this replica's latest term as leader. It is outdated between an election and the next
@@ -132,22 +137,26 @@ public sealed class ReplicaGroup
     /// <summary>Where other loops may read this replica; null for the meta group.</summary>
     public LeasedReads? Leased { get; init; }
 
-    /// <summary>Tells other loops until when they may read here.</summary>
+    /// <summary>Whether this leader may answer a read now without asking another replica.</summary>
+    public bool ReadsAlone => _host.NowMicros is var now && now < ReadsAloneUntil(now);
+
+    /// <summary>Publishes to other loops which term this replica is in, and whether they may read it.</summary>
     public void PublishLease()
     {
-        if (Leased is null || !_host.Clock.IsSettled)
+        if (Leased is null)
             return;
-        // What is committed but not applied here, because the own disk is slow, another replica may have shown already.
-        var mayRead = !Stopped && IsReadyLeader && !Applier.IsBehind && Raft.AppliedIndex >= Raft.Commit
-            && IsServing && _host.Damage.IsSound(this);
+        if (Stopped || Leased.View is not { } view || (view.Term, view.Leader) != (Raft.Term, Raft.Leader)
+            || !ReferenceEquals(view.Members, Raft.Configuration))
+            Leased.PublishView(Stopped ? null : new ReplicaView(Raft.Self, Raft.Term, Raft.Leader, Raft.Configuration));
         Leased.PublishCommit(Raft.Commit.Value);
-        Leased.Publish(mayRead ? Raft.LeaseUntil(_host.NowMicros) : 0, Shard!);
-        if (!Leased.IsFollowerWanted)
-            return;
-        var isReadable = !Stopped && Raft.Role == RaftRole.Follower && !Applier.IsBehind && IsServing
-            && _host.Damage.IsSound(this);
-        var isCaughtUp = isReadable && Raft.AppliedIndex == Raft.LastIndex && !Raft.IsAsleep && Shard!.Store.IsInMemory;
-        Leased.PublishApplied(isReadable ? Raft.AppliedIndex.Value : 0, isCaughtUp, Shard!);
+        var isReadable = !Stopped && IsServing && _host.Clock.IsSettled && _host.Damage.IsSound(this);
+        // What is committed but not applied here, because the own disk is slow, another replica may have shown already.
+        if (isReadable && IsReadyLeader && !Applier.IsBehind && Raft.AppliedIndex >= Raft.Commit)
+            Leased.Allow(Shard!, Raft.AppliedIndex.Value, ReadsAloneUntil(_host.NowMicros));
+        else if (isReadable && Leased.IsFollowerWanted && IsFollowing && !Applier.IsBehind)
+            Leased.Allow(Shard!, Raft.AppliedIndex.Value, untilMicros: 0, IsCaughtUp);
+        else
+            Leased.Forbid(Shard!);
     }
 
     /// <summary>Works off all that the core has ready. True when there was something.</summary>
@@ -252,6 +261,11 @@ public sealed class ReplicaGroup
         Proposals.AbandonAll();
         Checkpoints.OnStopped();
     }
+
+    /// <summary>The only voter is a majority by itself, whatever the time is.</summary>
+    private long ReadsAloneUntil(long nowMicros) =>
+        Raft.Configuration is { Voters: [var only], IsJoint: false } && only == Raft.Self
+            ? long.MaxValue : Raft.LeaseUntil(nowMicros);
 
     private void SwapStore(IKeyValueStore store, uint generation, long clockMs)
     {

@@ -114,6 +114,17 @@ public sealed class ClientRequest : Invocation
         Fail(CommandExecutor.ErrorFor(failure));
     }
 
+    /// <summary>Undoes a read whose reply does not count.</summary>
+    internal void DiscardReply()
+    {
+        Reply.Clear();
+        (Failure, ChangedVersion) = (null, UnknownVersion);
+    }
+
+    /// <summary>Whether a read may be confirmed after it has its reply.</summary>
+    internal bool MayAwaitQuorum(ReadProof proof) =>
+        proof == ReadProof.Deferred && Features.QuorumReads.IsEnabledAt(Level);
+
     /// <summary>Gives a request that has failed its error reply, before it is sent to a client or another node.
     /// </summary>
     internal void WriteOutcome(bool isStandalone = false, bool isSecure = false)

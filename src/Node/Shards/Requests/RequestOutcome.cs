@@ -40,6 +40,10 @@ public class RequestOutcome
     /// <summary>Another attempt would be wrong or useless.</summary>
     public bool IsFinal => this == Answered || this is Rejected;
 
+    /// <summary>The request has waited in vain for a leader or a lock.</summary>
+    public bool IsTimeout =>
+        this == Unknown || this == Unavailable || _text.StartsWith("TRYAGAIN", StringComparison.Ordinal);
+
     [return: NotNullIfNotNull(nameof(error))]
     public static implicit operator RequestOutcome?(string? error) => error is null ? null : new Rejected(error);
 

@@ -66,13 +66,13 @@ internal struct ForwardingState
     /// <summary>Receives the next completion instead of the owner, because it may have to repeat the request.</summary>
     public Action? OnAttemptEnded;
 
-    /// <summary>
-    /// The index that a follower must have applied to answer the read on the connection's loop. With 0, only a leader
-    /// may do that.
-    /// </summary>
-    public ulong ReadIndex;
+    /// <summary>The replica that has written the reply of a read, until other replicas have confirmed it.</summary>
+    public ReplicaView? Unconfirmed;
 
-    /// <summary>This attempt of a read goes to a follower in the client's zone, and not to the leader.</summary>
+    /// <summary>That replica had applied its log at least this far.</summary>
+    public ulong AppliedIndex;
+
+    /// <summary>This attempt of a read may be served by a follower, on the client's node or in its zone.</summary>
     public bool IsForFollower;
 
     /// <summary>The request was served as a copy, which the serving node has counted in its key statistics.</summary>

@@ -26,10 +26,10 @@ internal enum WaitReason
     /// <summary>A transaction across shards has locked one of its keys, or a new leader does not know yet.</summary>
     Lock,
 
-    /// <summary>The leader is renewing its lease, or applying committed entries.</summary>
-    Lease,
+    /// <summary>The leader is applying committed entries.</summary>
+    Apply,
 
-    /// <summary>A follower has yet to apply what its leader had committed when the read arrived.</summary>
+    /// <summary>A majority has yet to confirm the commit index, or this replica has yet to apply it.</summary>
     ReadIndex,
 
     /// <summary>Another large value of the shard is being read.</summary>

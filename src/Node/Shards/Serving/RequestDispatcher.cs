@@ -10,7 +10,8 @@ namespace ShardStore.Node.Shards.Serving;
 /// <summary>Puts each request that reaches a loop into its <see cref="ShardQueue"/>, and advances the queues. A request
 /// without a leader is held briefly, because stock clients throw on CLUSTERDOWN and TRYAGAIN. Owned by the loop.
 /// </summary>
-internal sealed class RequestDispatcher(IShardLoop loop, Redirector redirector, KeyHolds holds) : IRequestServer
+internal sealed class RequestDispatcher(IShardLoop loop, Redirector redirector, KeyHolds holds, ReadConfirmer confirmer)
+    : IRequestServer
 {
     private const int RequestsPerTurnMax = 50_000;
 
@@ -44,7 +45,7 @@ internal sealed class RequestDispatcher(IShardLoop loop, Redirector redirector, 
     /// <summary>The loop's entries are encoded here, one after the other.</summary>
     public EntryBuffer EntryBuffer { get; } = new();
 
-    public bool HasWorkLeft => _active.Count + _ready.Count > 0;
+    public bool HasWorkLeft => _active.Count + _ready.Count > 0 || confirmer.HasWork;
 
     public int HeldNow { get; private set; }
 
@@ -74,6 +75,7 @@ internal sealed class RequestDispatcher(IShardLoop loop, Redirector redirector, 
     /// <summary>Waiting requests go before new ones, and all writes of the turn to a shard share an entry.</summary>
     public void Turn()
     {
+        confirmer.Turn();
         for (var i = 0; i < _active.Count; i++)
             _active[i].RetryWaiting();
         for (var left = _ready.Count; left > 0 && _ready.First?.Value is { } queue; left--)

@@ -2,47 +2,31 @@ using System.Runtime.ExceptionServices;
 using ShardStore.Engine;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Node.Shards.Requests;
+using ShardStore.Raft;
 using ShardStore.Storage;
 
 namespace ShardStore.Node.Shards.Serving;
 
-/// <summary>Answers reads from a replica's store. The leader checks its lease again after it has read the value. Reads
-/// that take long run in the background, one at a time. Owned by the loop.</summary>
-internal sealed class ShardReads(IShardLoop loop, ReplicaGroup group, ShardReplica shard, Action activate)
+/// <summary>Answers reads from a replica's store, once a lease or the <see cref="ReadBarrier"/> has shown that it is up
+/// to date. The steps of a transaction are confirmed after they have run instead, because each moment between them adds
+/// conflicts. Reads that take long run in the background, one at a time. Owned by the loop.</summary>
+internal sealed class ShardReads(
+    IShardLoop loop, ReplicaGroup group, ShardReplica shard, ReadBarrier barrier, Action activate)
 {
     private const string Damaged = "SHARDSTORE.DAMAGED the value of this key is corrupt on the disk "
         + "of the shard's only replica; see the alerts";
 
     private readonly LeasedReads _leased = group.Leased!;
-    private long _leaseDueMicros;
     private bool _isReadingLarge;
 
-    private bool IsLeased => group.IsReadyLeader && group.IsServing && group.Raft.HoldsLease(loop.NowMicros);
-
     /// <summary>Another replica may already have returned what is committed but not yet applied here.</summary>
-    private bool MayRead => group.Raft.AppliedIndex >= group.Raft.Commit && IsLeased;
-
-    /// <summary>Whether the leader has its lease or is about to get it. Waking a leader that is asleep takes one round
-    /// trip, whereas a read through the log would also wait for two disks.</summary>
-    public bool ExpectsLease()
-    {
-        if (IsLeased)
-            return true;
-        var now = loop.NowMicros;
-        if (group.Raft.IsAsleep && group.IsReadyLeader && loop.Options.Raft.HasLeases)
-        {
-            group.Raft.Wake(now, now);
-            loop.MarkDirty(group);
-            _leaseDueMicros = now + (2_000L * loop.Options.Raft.HeartbeatMs);
-        }
-        return now < _leaseDueMicros && group.IsReadyLeader;
-    }
+    private bool MayRead => group.Raft.AppliedIndex >= group.Raft.Commit && group.IsReadyLeader && group.IsServing;
 
     public WaitReason Start(ShardQueue queue, ClientRequest request)
     {
         _leased.NoteRead();
         if (group.Applier.IsBusy || !MayRead)
-            return WaitReason.Lease;
+            return WaitReason.Apply;
         if (loop.IsOutOfTime)
             return WaitReason.Turn;
         var result = TryReadQuickly(request);
@@ -52,7 +36,7 @@ internal sealed class ShardReads(IShardLoop loop, ReplicaGroup group, ShardRepli
         if (result == LeasedRead.Answered)
             request.Complete();
         else if (result == LeasedRead.Refused)
-            End(queue, request, TryRead(request), MayRead);
+            End(queue, request, TryRead(request), group.Raft.Term);
         else if (request.IsAbandoned)
             request.Fail(RequestOutcome.Unavailable);
         else
@@ -74,12 +58,13 @@ internal sealed class ShardReads(IShardLoop loop, ReplicaGroup group, ShardRepli
     {
         if (request.Spec is TransactionStep)
             return request.IsSlow ? LeasedRead.Slow : LeasedRead.Refused;
-        var result = request.Spec.ReadsKeysOnly ? _leased.TryRead(loop.Options.Loop, request) : LeasedRead.Slow;
+        var result = request.Spec.ReadsKeysOnly
+            ? _leased.TryRead(loop.Options.Loop, request, ReadProof.Given) : LeasedRead.Slow;
         return result == LeasedRead.Refused ? _leased.Probe(loop.Options.Loop, request) : result;
     }
 
-    /// <summary>The lease was valid after the read arrived, so the read finds the value of that time or a later one.
-    /// </summary>
+    /// <summary>The store was up to date after the read arrived, so the read finds the value of that time or a later
+    /// one.</summary>
     private void ReadInBackground(ShardQueue queue, ClientRequest request)
     {
         _isReadingLarge = true;
@@ -113,6 +98,7 @@ internal sealed class ShardReads(IShardLoop loop, ReplicaGroup group, ShardRepli
             return;
         }
         bool? isValid = null;
+        var term = group.Raft.Term;
         group.Applier.RunInBackground(() => isValid = shard.TryRead(request, loop.Clock.WallMs), failure =>
         {
             if (failure is StorageCorruptException corruption)
@@ -120,7 +106,7 @@ internal sealed class ShardReads(IShardLoop loop, ReplicaGroup group, ShardRepli
             else if (failure is not null)
                 ExceptionDispatchInfo.Throw(failure);
             EndLargeRead();
-            End(queue, request, isValid, !group.Stopped);
+            End(queue, request, isValid, term);
         }, loop.Background.RunLargeRead);
     }
 
@@ -145,20 +131,30 @@ internal sealed class ShardReads(IShardLoop loop, ReplicaGroup group, ShardRepli
         }
     }
 
-    private void End(ShardQueue queue, ClientRequest request, bool? isValid, bool mayRead)
+    private void End(ShardQueue queue, ClientRequest request, bool? isValid, Term term)
     {
         // A step of a transaction fails only if it takes too long for the loop.
         request.Queued.NeedsLog = isValid == false && (request.IsSlow || request.Spec is not TransactionStep);
         request.IsSlow |= isValid == false && !request.Queued.NeedsLog;
         if (isValid is null && group.Raft.Configuration.Voters.Length == 1)
             request.Fail(Damaged);
-        else if (isValid is null || !mayRead)
+        else if (isValid is null || group.Stopped)
             queue.Retry(request);
         else if (isValid == false)
             queue.TakeBack(request);
+        else if (request.Spec is TransactionStep)
+            Confirm(queue, request, term);
         else
             Complete(request);
     }
+
+    private void Confirm(ShardQueue queue, ClientRequest step, Term term) => barrier.Confirm(term, isConfirmed =>
+    {
+        if (isConfirmed)
+            Complete(step);
+        else
+            queue.Retry(step);
+    });
 
     private void Complete(ClientRequest request)
     {

@@ -5,14 +5,13 @@ using ShardStore.Raft;
 
 namespace ShardStore.Node.Shards.Serving;
 
-/// <summary>Decides how a replica serves each request, and keeps the queues that wait for it. The leader serves reads
-/// under its lease and writes through the log. A read also goes through the log if there is no lease, or to follow a
-/// write of its connection. Followers ask for a read index. Owned by the loop.</summary>
+/// <summary>Decides how a replica serves each request, and keeps the queues that wait for it. Writes go through the
+/// leader's log, and so does a read that follows a write of its connection. Other reads wait at the
+/// <see cref="ReadBarrier"/>, unless the leader has a lease or is the only voter. Owned by the loop.</summary>
 internal sealed class ShardRequests
 {
     private readonly IShardLoop _loop;
     private readonly ShardReads _reads;
-    private readonly FollowerReads _followerReads;
     private readonly ShardProposals _proposals;
     private readonly ShardExpiry _expiry;
     private readonly LinkedList<ShardQueue>?[] _waiting =
@@ -26,11 +25,11 @@ internal sealed class ShardRequests
         Cold = new ColdKeys(dispatcher, group);
         Locks = new ShardLocks(_loop, group, Activate);
         group.Sealer.TryDrain = Locks.TryDrain;
-        _reads = new ShardReads(_loop, group, Shard, Activate);
-        _followerReads = new FollowerReads(_loop, group);
+        Barrier = new ReadBarrier(dispatcher, group, Activate);
+        _reads = new ShardReads(_loop, group, Shard, Barrier, Activate);
         _proposals = new ShardProposals(_loop, group, this);
         _expiry = new ShardExpiry(_loop, group, Shard, dispatcher);
-        group.OnReadState = _followerReads.OnReadState;
+        group.OnReadState = Barrier.OnReadState;
         group.Processed = OnProcessed;
     }
 
@@ -43,6 +42,8 @@ internal sealed class ShardRequests
     public ColdKeys Cold { get; }
 
     public ShardLocks Locks { get; }
+
+    public ReadBarrier Barrier { get; }
 
     public bool HasDeadlines => HasWaiting || Locks.ReservationCount > 0 || _proposals.IsInterleaving;
 
@@ -77,10 +78,10 @@ internal sealed class ShardRequests
             return StartOnFollower(queue, request);
         if (Cold.IsFetching(request))
             return WaitReason.Disk;
-        if (!request.IsWrite && !request.Queued.NeedsLog && queue.StartedWrites == 0 && _reads.ExpectsLease())
+        if (!request.IsWrite && !request.Queued.NeedsLog && queue.StartedWrites == 0)
         {
             // An earlier read in the log will see writes that are not committed yet, so this one would go back in time.
-            return queue.Started > 0 ? WaitReason.Predecessors : _reads.Start(queue, request);
+            return queue.Started > 0 ? WaitReason.Predecessors : StartRead(queue, request);
         }
         if (_loop.Admission.WaitsForEviction(request, Group))
             return WaitReason.Eviction;
@@ -125,7 +126,7 @@ internal sealed class ShardRequests
         _isActive = false;
         _proposals.Flush();
         _proposals.ContinueLargeWrite();
-        _followerReads.Ask(Dispatcher.TurnNumber);
+        Barrier.Ask();
         _expiry.Continue();
         if (_expiry.CanContinue || (Locks.HasChanged && _waiting[WaitReason.Lock - WaitReason.Disk]?.Count > 0))
             Activate();
@@ -137,6 +138,17 @@ internal sealed class ShardRequests
         _expiry.Poll();
         Locks.Poll();
         OnProcessed();
+    }
+
+    private WaitReason StartRead(ShardQueue queue, ClientRequest request)
+    {
+        if (request.Spec is TransactionStep || Group.ReadsAlone)
+            return _reads.Start(queue, request);
+        var reason = Barrier.Admit(request.Queued.ArrivalTurn);
+        if (reason == WaitReason.None)
+            return _reads.Start(queue, request);
+        Activate();
+        return reason;
     }
 
     /// <summary>Only new writes wait, because the later steps of a transaction release locks.</summary>
@@ -187,7 +199,7 @@ internal sealed class ShardRequests
             return isOverdue ? Dispatcher.Redirector.Start(queue, request, Group) : WaitReason.Disk;
         }
         Activate();
-        var reason = _followerReads.Admit(Math.Max(request.Queued.ArrivalTurn, queue.IdleTurn));
+        var reason = Barrier.Admit(Math.Max(request.Queued.ArrivalTurn, queue.IdleTurn));
         return reason != WaitReason.None || _reads.TryServeOnFollower(request)
             ? reason
             : Dispatcher.Redirector.Start(queue, request, Group);

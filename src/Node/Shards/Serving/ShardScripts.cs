@@ -11,7 +11,8 @@ namespace ShardStore.Node.Shards.Serving;
 /// <summary>Runs a shard's scripts on its leader. A script's writes are valid only at the log position whose state it
 /// has read. So a script waits until the whole log is applied, all requests for the log wait behind it, and they then
 /// run as one <see cref="ScriptBatch"/>. The result is discarded if the log has grown meanwhile. A batch starts on the
-/// loop, and is repeated in the background if it takes too long. Owned by the loop.</summary>
+/// loop, and is repeated in the background if it takes too long. If it has only read, a majority confirms the leader
+/// instead of committing an entry. Owned by the loop.</summary>
 internal sealed class ShardScripts(
     IShardLoop loop, ReplicaGroup group, ShardRequests requests, ShardProposals proposals)
 {
@@ -121,11 +122,25 @@ internal sealed class ShardScripts(
         else
         {
             Shorten(batch, outcome.Count);
-            if (outcome.Count == 0 || (!outcome.NeedsEntry && group.Raft.HoldsLease(loop.NowMicros)))
+            if (outcome.Count == 0)
                 Answer(batch);
+            else if (!outcome.NeedsEntry)
+                Confirm(round);
             else
                 proposals.Propose(batch, round.Term, round.Parts);
         }
+    }
+
+    /// <summary>The batch may have to run again, so the requests behind it keep waiting.</summary>
+    private void Confirm(Round round)
+    {
+        _isRunning = true;
+        requests.Barrier.Confirm(round.Term, isConfirmed =>
+        {
+            _isRunning = false;
+            Shorten(round.Batch, isConfirmed ? round.Batch.Requests.Count : 0);
+            Answer(round.Batch);
+        });
     }
 
     /// <summary>Returns the requests beyond <paramref name="count"/> to their queues, which then go first.</summary>

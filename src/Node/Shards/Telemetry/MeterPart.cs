@@ -5,14 +5,12 @@ namespace ShardStore.Node.Shards.Telemetry;
 public sealed class MeterPart
 {
     private long _reads;
-    private long _readsElsewhere;
     private long _writes;
     private long _bytesIn;
     private long _bytesOut;
     private long _cpuTicks;
 
     public long Reads => Volatile.Read(ref _reads);
-    public long ReadsElsewhere => Volatile.Read(ref _readsElsewhere);
     public long Writes => Volatile.Read(ref _writes);
     public long BytesIn => Volatile.Read(ref _bytesIn);
     public long BytesOut => Volatile.Read(ref _bytesOut);
@@ -27,9 +25,6 @@ public sealed class MeterPart
         Grow(ref _bytesIn, bytesIn);
         Grow(ref _bytesOut, bytesOut);
     }
-
-    /// <summary>Reads that a follower has answered, so that their bytes did not pass this node.</summary>
-    public void AddReadsElsewhere(long count) => Grow(ref _readsElsewhere, count);
 
     public void AddWrite(long bytesIn, long bytesOut)
     {

@@ -9,6 +9,7 @@ public sealed class ShardMeter(int shardId)
 {
     private readonly MeterPart _own = new();
     private ImmutableArray<MeterPart> _parts = [];
+    private long _readsElsewhere;
     private long _sizeBytes;
     private long _keyCount;
     private long _diskBytes;
@@ -29,6 +30,9 @@ public sealed class ShardMeter(int shardId)
     }
 
     public void AddRead(long bytesIn, long bytesOut) => _own.AddRead(bytesIn, bytesOut);
+
+    /// <summary>Reads that a follower has answered, so that their bytes did not pass this node. Any thread.</summary>
+    public void AddReadsElsewhere(long count) => Interlocked.Add(ref _readsElsewhere, count);
 
     public void AddWrite(long bytesIn, long bytesOut) => _own.AddWrite(bytesIn, bytesOut);
 
@@ -68,11 +72,10 @@ public sealed class ShardMeter(int shardId)
     public ShardTotals Totals()
     {
         long reads = _own.Reads, bytesIn = _own.BytesIn, bytesOut = _own.BytesOut, cpuTicks = _own.CpuTicks;
-        var elsewhere = 0L;
+        var elsewhere = Volatile.Read(ref _readsElsewhere);
         foreach (var part in _parts)
         {
             reads += part.Reads;
-            elsewhere += part.ReadsElsewhere;
             bytesIn += part.BytesIn;
             bytesOut += part.BytesOut;
             cpuTicks += part.CpuTicks;

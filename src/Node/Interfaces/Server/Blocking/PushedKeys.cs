@@ -62,10 +62,9 @@ internal sealed class PushedKeys
     public bool IsOutdated(long nowMicros) => nowMicros - _lastPushMicros > LifetimeMicros;
 
     /// <summary>Whether the waiting clients must be served before a command, which has not been validated.</summary>
-    public bool Precede(CommandSpec command, ArgumentList arguments, PipelineOrder order)
+    public bool Precede(CommandSpec command, ArgumentList arguments)
     {
-        if (_precedeAll || _taken > 0 || _bytes > BytesMax || order == PipelineOrder.Strict
-            || command.Has(CommandFlags.AllShards))
+        if (_precedeAll || _taken > 0 || _bytes > BytesMax || command.Has(CommandFlags.AllShards))
             return true;
         if (command.IsScript)
             return !_areAllFromScripts;
