@@ -122,7 +122,7 @@ internal static class Runbook
             "If it happens again, check the node's machine for a lack of CPU or memory and for a slow disk."),
         Entry("electionTimeoutShort", "The election timeout is too short for the network",
             "`election-ms` is less than ten round trips between two zones. A single lost packet can then cause an "
-            + "election, and leases may expire before they are renewed, which makes reads slower.",
+            + "election.",
             "Check the round trips with `ctl topology`.",
             "If they are normal, stop all nodes, and start them with the `election-ms` that the alert gives."),
         Entry("zoneViolation", "Replicas share a zone", "Some shards have more replicas in one zone than necessary.",
