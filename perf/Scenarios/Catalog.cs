@@ -3,6 +3,7 @@ using ShardStore.Scenarios.Balancing;
 using ShardStore.Scenarios.FaultRuns;
 using ShardStore.Scenarios.Foresight;
 using ShardStore.Scenarios.MoveSpeed;
+using ShardStore.Scenarios.Peaks;
 using ShardStore.Scenarios.Soak;
 using ShardStore.Scenarios.Stores;
 using ShardStore.Scenarios.Tenants;
@@ -28,7 +29,7 @@ internal sealed class Catalog(ParseResult given)
             preset => names.Contains(preset.Name) || (preset.IsInReadme && names.Contains(Preset.Readme)));
         (Benchmark, Preset?)[] selected =
         [
-            .. presets.Select(preset => (Select(Options.Command.Parse(preset.Words()))[0].Benchmark, preset)),
+            .. presets.Select(preset => (Select(Options.Command.Parse(preset.Options.Split(' ')))[0].Benchmark, preset)),
             .. new Catalog(given).Benchmarks().Select(benchmark => (benchmark, (Preset?)null)),
         ];
         return selected.Length == 0 ? throw new ArgumentException("no benchmark is selected; see --help")
@@ -40,6 +41,8 @@ internal sealed class Catalog(ParseResult given)
     {
         if (given.GetValue(Options.Peers))
             yield return Comparison.Of(Stores());
+        if (Named(Options.Peaks, Peak.All, peak => peak.Name) is [_, ..] peaks)
+            yield return PeakBenchmark.Of(peaks);
         if (given.GetValue(Options.Compare))
             yield return BalancingBenchmark.Of(Replays());
         if (given.GetValue(Options.Foresight))

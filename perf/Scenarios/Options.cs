@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using ShardStore.Scenarios.Balancing;
 using ShardStore.Scenarios.FaultRuns;
+using ShardStore.Scenarios.Peaks;
 using ShardStore.Scenarios.Stores;
 using ShardStore.Scenarios.Tenants;
 using ShardStore.Tests.Nemesis;
@@ -35,6 +36,8 @@ internal static class Options
     public static readonly Option<int?> WarmUp = Whole("--warm-up", 1, 3600, "Seconds before the first round (15).");
     public static readonly Option<bool> Cores = Flag("--cores", "Load one node on one core and on two instead.");
 
+    public static readonly Option<string[]> Peaks = Choices(
+        "--peaks", [.. Peak.All.Select(peak => peak.Name), All], "Count late requests under each balancer.");
     public static readonly Option<bool> Compare = Flag("--compare", "Replay an overload under each balancer.");
     public static readonly Option<string?> Trace = File("--trace", "The trace for --compare and --foresight.");
     public static readonly Option<int?> Shards = Whole("--shards", 6, 64, "A fixed number of shards for --compare.");

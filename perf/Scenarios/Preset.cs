@@ -9,8 +9,6 @@ internal sealed record Preset(string Name, string Options, params IReadOnlyList<
     /// <summary>Selects the presets whose figures the README repeats.</summary>
     public const string Readme = "readme";
 
-    private const string TracesVariable = "SHARDSTORE_TRACES";
-
     public static IReadOnlyList<Preset> All { get; } =
     [
         new("strings", "--peers --stores shardstore,valkey,garnet,etcd,one-port,valkey-single --rounds 3 "
@@ -19,32 +17,9 @@ internal sealed record Preset(string Name, string Options, params IReadOnlyList<
             "Throughput ratio", "CPU ratio"),
         new("cold", "--peers --data cold --only get-p1,set-p1 --rounds 3 --seconds 4 --warm-up 20",
             "ops/s", "p99 ms", "CPU µs/op", "Resident MiB", "Files MiB"),
-        new("balancing", "--compare --nodes 5 --capacity-cores 0.3 --seed 10 --rounds 3",
-            "Seconds over capacity", "Late %", "p99 ms", "Splits", "Moves", "Cores")
-        {
-            Trace = "servers_azure2017_cpu_64.csv",
-        },
-        new("balancing-20", "--compare --nodes 5 --shards 20 --capacity-cores 0.3 --seed 10 --rounds 3",
-            "Seconds over capacity", "Late %", "p99 ms", "Moves", "Cores")
-        {
-            Trace = "servers_azure2017_cpu_64.csv",
-            IsInReadme = false,
-        },
+        new("balancing", "--peaks sale --runs 3"),
         new("failover", "--failover all --trials 10") { IsInReadme = false },
     ];
 
     public bool IsInReadme { get; init; } = true;
-
-    /// <summary>The name of a file in the directory of traces.</summary>
-    public string? Trace { get; init; }
-
-    /// <exception cref="ArgumentException">The trace is missing.</exception>
-    public string[] Words()
-    {
-        if (Trace is null)
-            return Options.Split(' ');
-        var path = Path.Combine(Environment.GetEnvironmentVariable(TracesVariable) ?? "", Trace);
-        return File.Exists(path) ? [.. Options.Split(' '), "--trace", path] : throw new ArgumentException(
-            $"{Name} needs {Trace}; set {TracesVariable} to its directory (see training/README.md)");
-    }
 }

@@ -15,6 +15,8 @@ public sealed class CatalogTests
     [InlineData("--soak 30", "soak", 1, 1)]
     [InlineData("--foresight --runs 4 --seed 0", "foresight", 1, 4)]
     [InlineData("--compare --nodes 3 --rounds 2 --idle-cores 0.03 --request-ms 2.5", "compare", 4, 2)]
+    [InlineData("--peaks sale,calm --runs 5", "peaks", 6, 5)]
+    [InlineData("balancing", "peaks", 3, 3)]
     [InlineData("--scarce all", "scarce", 8, 1)]
     [InlineData("--storage healthy-disks --seconds 3600", "healthy-disks", 1, 1)]
     [InlineData("--large-writes", "large-writes", 1, 1)]
