@@ -19,6 +19,10 @@ internal sealed class DemandGrid
     private readonly ForecastReader? _reader;
     private readonly DemandSigns[] _signs;
 
+    // For each span, the time in which an announced peak counts for it.
+    private readonly (double From, double To)[] _windows;
+    private readonly Dictionary<int, QuantileForecast> _announced = [];
+
     /// <param name="snapshot">Whose policy and corrections count.</param>
     /// <param name="shards">Its shards, in the order of the grid.</param>
     public DemandGrid(ClusterSnapshot snapshot, ShardLoad[] shards)
@@ -40,7 +44,10 @@ internal sealed class DemandGrid
         Seconds = seconds;
         _corrections = Array.ConvertAll(seconds, at => DemandCorrection.At(snapshot.Corrections, at - seconds[0]));
         Correlations = Array.ConvertAll(_corrections, correction => correction.Correlation);
-        (_reader, _signs) = (looksAhead ? new ForecastReader(seconds) : null, new DemandSigns[_spans]);
+        // The moves for an announced peak may take two decisions, between which their source has to settle.
+        var lead = (2 * snapshot.DecisionSeconds) + snapshot.DelaySeconds + snapshot.Policy.Limits.SettleSeconds;
+        _windows = [.. Enumerable.Range(0, _spans).Select(at => (Times.End(Math.Max(0, at - 1)), Times.End(at) + lead))];
+        (_reader, _signs) = (looksAhead ? new ForecastReader(seconds, _windows) : null, new DemandSigns[_spans]);
         bool? isOneGuess = null;
         for (var shard = 0; shard < shards.Length; shard++)
         {
@@ -50,6 +57,8 @@ internal sealed class DemandGrid
             if (_trusted[shard])
             {
                 isOneGuess = isOneGuess != false && load.Forecast!.IsOneGuess;
+                if (load.Forecast!.Announced is not null)
+                    _announced[shard] = load.Forecast;
                 continue;
             }
             values[.._spans].Fill(load.Demand.OpsPerSecond);
@@ -79,6 +88,22 @@ internal sealed class DemandGrid
 
     /// <summary>False where the values only repeat the present.</summary>
     public bool IsTrusted(int shard) => _trusted[shard];
+
+    /// <summary>The seconds until the first announced rise of one of the shards that counts for a range of spans, or
+    /// null if there is none.</summary>
+    public double? FirstRise(ReadOnlySpan<int> shards, int firstSpan, int lastSpan)
+    {
+        var first = double.PositiveInfinity;
+        foreach (var shard in _announced.Count > 0 ? shards : [])
+        {
+            if (_announced.GetValueOrDefault(shard) is { Announced: { } announced, AgeSeconds: var age })
+            {
+                first = Math.Min(
+                    first, announced.FirstRise(age + _windows[firstSpan].From, age + _windows[lastSpan].To) - age);
+            }
+        }
+        return double.IsFinite(first) ? first : null;
+    }
 
     /// <summary>Writes the medians and then the sigmas of any rate whose present value is <paramref name="now"/>.
     /// Returns false, and writes nothing, if there is no forecast to act on.</summary>

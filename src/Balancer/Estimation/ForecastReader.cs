@@ -11,7 +11,8 @@ internal readonly record struct DemandSigns(double Base, double Course, double R
 /// <summary>Reads forecasts at given moments, on a straight line between the middles of their steps. Those of a round
 /// mostly share step, age and levels, so where to read is worked out once for many.</summary>
 /// <param name="seconds">From now; the first is the middle of the time that demand was measured over.</param>
-internal sealed class ForecastReader(double[] seconds)
+/// <param name="spans">If given, each moment stands for a span, and has the highest announced factor in it.</param>
+internal sealed class ForecastReader(double[] seconds, (double From, double To)[]? spans = null)
 {
     /// <summary>Less is no measurement: errors on pure noise leave about that much by chance.</summary>
     private const double ErrorLeftMin = 0.01;
@@ -41,8 +42,9 @@ internal sealed class ForecastReader(double[] seconds)
             return false;
         Locate(forecast);
         var (middle, upper, sigmas) = _columns;
-        var values = forecast.Values;
-        var expected = _places[0].Read(values, middle);
+        var values = forecast.Announced is { } announced ? WithoutFactors(forecast, announced) : forecast.Values;
+        var factorNow = FactorAt(forecast, 0);
+        var expected = factorNow * _places[0].Read(values, middle);
         // At half the pace that was measured: an error that stays costs an overload, one that goes a transfer.
         var passing = -Math.Log(Math.Max(forecast.ErrorLeft, ErrorLeftMin)) / (2 * QuantileForecast.ErrorLeftSteps);
         var unrest = Square(DoubtOfError * (now - expected)) + Square(DoubtOfLevel * now);
@@ -51,23 +53,38 @@ internal sealed class ForecastReader(double[] seconds)
         signs[0] = new DemandSigns(now, 0, 0, 0);
         for (var i = 1; i < signs.Length; i++)
         {
-            var place = _places[i];
-            var median = place.Read(values, middle);
-            var sigma = IsCertain ? 0 : double.MaxNative(0, place.Read(values, upper) - median) / sigmas;
+            var (place, factor) = (_places[i], FactorAt(forecast, i));
+            var median = factor * place.Read(values, middle);
+            var sigma = IsCertain ? 0 : double.MaxNative(0, (factor * place.Read(values, upper)) - median) / sigmas;
             var small = SmallSigmas * sigma;
             var course = double.MinNative(double.MaxNative(median - expected, -small), small);
             // 1 − e^−x, near enough and without a call for each of millions.
             var x = passing * place.Steps;
             var passed = 1 - (1 / (1 + x + (0.5 * x * x)));
+            // What an event was announced wrongly by ends with it.
+            var kept = factor < factorNow ? factor / factorNow : 1;
             signs[i] = IsCertain ? new DemandSigns(median, 0, 0, 0) : new DemandSigns(
-                now + median - expected - course, course, passed * (expected - now),
-                Math.Sqrt(double.MinNative(1, place.Steps) * (Square(sigma) + unrest)));
+                now + median - expected - course - ((1 - kept) * (now - expected)), course,
+                kept * passed * (expected - now),
+                Math.Sqrt(double.MinNative(1, place.Steps) * (Square(sigma) + (kept * kept * unrest))));
             sum += median + sigma;
         }
         return double.IsFinite(sum);
     }
 
     private static double Square(double value) => value * value;
+
+    private static double[] WithoutFactors(QuantileForecast forecast, AnnouncedUsage announced) =>
+        [.. forecast.Values.Select((value, at) => value / announced.OfStep(at / forecast.Levels.Length))];
+
+    /// <summary>Without a span, it is the mean over as long a time as demand is measured over.</summary>
+    private double FactorAt(QuantileForecast forecast, int moment) => forecast switch
+    {
+        { Announced: null } => 1,
+        { Announced: { } announced, AgeSeconds: var age } => moment > 0 && spans is not null
+            ? announced.Max(age + spans[moment].From, age + spans[moment].To)
+            : announced.Mean(age + seconds[moment] + seconds[0], age + seconds[moment] - seconds[0]),
+    };
 
     private void Locate(QuantileForecast forecast)
     {

@@ -11,6 +11,9 @@ internal sealed class OutlookReport(PlanState state, TriggerRules rules, long no
     private readonly double _highSigmas = Gauss.Sigmas(Math.Max(rules.ActQuantile, OverloadOutlook.HighLevelMin));
     private readonly (double Median, double Spread)[] _loads = new (double, double)[state.Grid.Times.Count];
 
+    // Whose loads those are.
+    private int _node;
+
     /// <summary>By node: that of its CPU, with the others in it.</summary>
     public ImmutableArray<OverloadOutlook> OfAll()
     {
@@ -34,6 +37,7 @@ internal sealed class OutlookReport(PlanState state, TriggerRules rules, long no
     public OverloadOutlook Of(ResourceCurves curves, NodeChange change)
     {
         curves.Read(change, _loads);
+        _node = change.Node;
         var (probability, actMs) = Crossing(curves.Limit, 1 - rules.ActQuantile);
         var steps = _loads[_times.FirstStep..];
         var (peak, excess, peakSpan) = (0.0, 0.0, 0);
@@ -63,7 +67,7 @@ internal sealed class OutlookReport(PlanState state, TriggerRules rules, long no
     }
 
     /// <summary>The chance of passing a level within the horizon, and when that of having passed it reaches a given
-    /// one: placed within its span in proportion, null if never.</summary>
+    /// one: at an announced rise, or else within its span in proportion. Null if never.</summary>
     private (double Probability, long? AtMs) Crossing(double level, double chance)
     {
         var crossing = new CrossingChance(level);
@@ -78,7 +82,8 @@ internal sealed class OutlookReport(PlanState state, TriggerRules rules, long no
             if (atMs is null && after > chance)
             {
                 var left = (after - chance) / (after - before);
-                atMs = nowMs + (long)(1000 * (_times.End(span) - (left * _times.Seconds(span))));
+                var rise = span > 0 ? state.Grid.FirstRise(state.ShardsOf(_node), span, span) : null;
+                atMs = nowMs + (long)(1000 * (rise ?? (_times.End(span) - (left * _times.Seconds(span)))));
             }
             before = after;
         }

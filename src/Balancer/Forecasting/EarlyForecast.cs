@@ -57,6 +57,26 @@ public static class EarlyForecast
         };
     }
 
+    /// <summary>The same with what profiles say, which is reason enough to act. They are taken at their word, because
+    /// there is no history to judge them by.</summary>
+    public static (QuantileForecast Forecast, IReadOnlyList<ForecastPart> Parts) WithUsage(
+        ReadOnlySpan<double> samples, double sampleSeconds, int steps, KnownUsage usage, double nowUnixSeconds)
+    {
+        double[] cameTrue = [.. Enumerable.Repeat(1.0, usage.Parts.Count + 1)];
+        var now = nowUnixSeconds / sampleSeconds;
+        var traces = new UsageTraces(usage, sampleSeconds, now, now - samples.Length, samples.Length);
+        var adjusted = samples.ToArray();
+        for (var i = 0; i < adjusted.Length; i++)
+        {
+            adjusted[i] /= Math.Exp(traces.Total(cameTrue, i));
+        }
+
+        var plain = Of(adjusted, sampleSeconds, steps);
+        var first = (nowUnixSeconds - plain.AgeSeconds) / StepSeconds;
+        var (forecast, parts) = new UsageEffect(usage, cameTrue, first).Apply(plain, first);
+        return (forecast.Announced is null ? forecast : forecast with { State = ForecastState.Ok }, parts);
+    }
+
     private static string Whole(double seconds) => seconds.ToString("0", CultureInfo.InvariantCulture);
 
     private static LoadClimb Level(ReadOnlySpan<double> samples)

@@ -77,44 +77,9 @@ internal sealed class UsageAdjustment
         return false;
     }
 
-    /// <summary>A forecast of the adjusted load as one of the load, and what its parts are; those that do nothing in
-    /// any step are left out.</summary>
+    /// <inheritdoc cref="UsageEffect.Apply"/>
     public (QuantileForecast Forecast, IReadOnlyList<ForecastPart> Parts) Reapply(QuantileForecast forecast)
-    {
-        var first = Adjusted.LastStep + 1;
-        var traces = new UsageTraces(Usage, _stepSeconds, _origin, first, forecast.Steps);
-        var width = forecast.Levels.Length;
-        var values = new double[forecast.Values.Length];
-        for (var i = 0; i < values.Length; i++)
-        {
-            var value = forecast.Values[i] * Math.Exp(traces.Total(_cameTrue, i / width));
-            values[i] = Math.Clamp(value, double.MinValue, double.MaxValue);
-        }
-
-        var parts = new List<ForecastPart>();
-        for (var part = 0; part < Usage.Parts.Count; part++)
-        {
-            AddPart(parts, Usage.Parts[part].Kind, Usage.Parts[part].Name, part, traces.Row(part));
-        }
-
-        var growth = new UsageTraces(Usage, _stepSeconds, Adjusted.LastStep, first, forecast.Steps);
-        AddPart(parts, UsageKind.Growth, KnownUsage.GrowthName, Usage.Parts.Count, growth.Row(Usage.Parts.Count));
-        return (forecast with { Values = values }, parts);
-    }
-
-    private void AddPart(List<ForecastPart> parts, UsageKind kind, string name, int part, ReadOnlySpan<double> logs)
-    {
-        if (logs.ContainsAnyExcept(0))
-        {
-            var multipliers = new double[logs.Length];
-            for (var i = 0; i < multipliers.Length; i++)
-            {
-                multipliers[i] = Math.Exp(_cameTrue[part] * logs[i]);
-            }
-
-            parts.Add(new ForecastPart(kind, name, _cameTrue[part], multipliers));
-        }
-    }
+        => new UsageEffect(Usage, _cameTrue, _origin).Apply(forecast, Adjusted.LastStep + 1);
 
     private UsageTraces TracesOf(LoadHistory history)
         => new(Usage, _stepSeconds, _origin, history.LastStep - history.Count + 1, history.Count);

@@ -8,7 +8,7 @@ internal sealed class UsageTraces
 
     private readonly double[][] _rows;
 
-    public UsageTraces(KnownUsage usage, double stepSeconds, long origin, long firstStep, int count)
+    public UsageTraces(KnownUsage usage, double stepSeconds, double origin, double firstStep, int count)
     {
         Count = count;
         _rows = new double[usage.Parts.Count + 1][];

@@ -29,6 +29,9 @@ public sealed record QuantileForecast(
     /// <summary>All its steps rest on one guess: a limit that the worst of them stays below, all do.</summary>
     public bool IsOneGuess { get; init; }
 
+    /// <summary>Null unless a window or an event begins or ends around its steps.</summary>
+    public AnnouncedUsage? Announced { get; init; }
+
     /// <summary>Values of the history it was computed from.</summary>
     public int HistoryCount { get; init; }
 

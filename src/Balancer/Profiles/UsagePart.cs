@@ -7,20 +7,20 @@ internal sealed class UsagePart(UsageKind kind, string name, IReadOnlyList<Usage
 
     public string Name => name;
 
+    /// <inheritdoc cref="UsageTimes.Between"/>
+    public IEnumerable<UsageSpan> Between(double from, double to) => times.SelectMany(each => each.Between(from, to));
+
     /// <summary>Fills in the logarithm of what a load is multiplied by at each step of a grid that begins at Unix
     /// time 0, if the declared factors hold: the mean over a step that is only partly theirs. 0 where the part does
     /// not act.</summary>
-    public void Fill(long firstStep, double stepSeconds, Span<double> logs)
+    public void Fill(double firstStep, double stepSeconds, Span<double> logs)
     {
         logs.Clear();
         var from = firstStep * stepSeconds;
         var to = (firstStep + logs.Length) * stepSeconds;
-        foreach (var source in times)
+        foreach (var span in Between(from, to))
         {
-            foreach (var span in source.Between(from, to))
-            {
-                AddShares(span, from, stepSeconds, logs);
-            }
+            AddShares(span, from, stepSeconds, logs);
         }
 
         for (var i = 0; i < logs.Length; i++)

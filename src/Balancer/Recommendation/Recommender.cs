@@ -77,11 +77,14 @@ internal sealed class Recommender(Round round)
         Relieve(MoveKind.LeaderTransfer, (0, 0), node => _state.Nodes[node].UnservedShare > 0);
 
     /// <summary>Whether what is said of a node is enough to act on. Where most of its load has no forecast, as with a
-    /// reactive balancer, it must be over a limit now, and over that of its CPU in all of the last samples.</summary>
+    /// reactive balancer, it must be over a limit now, and over that of its CPU in all of the last samples, unless
+    /// a profile announces a rise.</summary>
     public bool IsBelieved(int node)
     {
         if (!IsOn || _state.Traits.State(node) == NodeState.Down)
             return false;
+        if (_state.Grid.FirstRise(_state.ShardsOf(node), 1, _state.Grid.Times.Count - 1) is not null)
+            return true;
         var all = _state.Entries.IsTrusted(node) ? _state.Cpu.EntryAmount(node, 0) : 0;
         var untrusted = 0.0;
         foreach (var shard in _state.ShardsOf(node))

@@ -95,6 +95,38 @@ public class FirstMinutesTests
         Assert.Null(outlook.BreachMsAct);
     }
 
+    [Theory]
+    [InlineData(4, 10)]
+    [InlineData(1, 1)]
+    public void An_announced_sale_is_prepared_shortly_before_it_begins(int shards, int minutes)
+    {
+        var cluster = new FirstMinutes(stepSeconds: 300, seed: 1, noise: 0.05);
+        var factor = 1 + (3.0 * cluster.HotShards.Length / shards);
+        var startMs = cluster.Announce(cluster.HotShards[..shards], inSeconds: 200, minutes, factor);
+        var second = 0;
+        do
+        {
+            cluster.Live(0.3);
+        }
+        while (++second < 200 && !(second % 10 == 0 && cluster.Moves(cluster.Decide())));
+        Assert.InRange(second, 140, 170);
+        var outlook = cluster.Decide().Decision.Outlooks.Single(outlook => outlook.Node.Value == 1);
+        Assert.InRange(outlook.BreachMsP50!.Value, startMs - 1, startMs + 1);
+        Assert.InRange(outlook.Median[^1], 0.25, 0.35);
+    }
+
+    [Fact]
+    public void A_sale_in_progress_is_not_multiplied_again_and_ends_as_announced()
+    {
+        var cluster = new FirstMinutes(stepSeconds: 300, seed: 1, noise: 0.05);
+        cluster.Announce(cluster.HotShards, inSeconds: 60, minutes: 5, factor: 3);
+        for (var second = 0; second < 90; second++)
+            cluster.Live(second < 60 ? 0.3 : 0.7);
+        var outlook = cluster.Decide().Decision.Outlooks.Single(outlook => outlook.Node.Value == 1);
+        Assert.InRange(outlook.Median[0], 0.65, 0.75);
+        Assert.InRange(outlook.Median[3], 0.25, 0.35);
+    }
+
     /// <summary>Seconds after the quiet ones at which a move begins; the largest number if none does within the minutes
     /// in which there is no history.</summary>
     private static int FirstMove(int stepSeconds, int seed, double noise, Func<int, double> share, int lateSeconds = 0)
@@ -132,6 +164,17 @@ public class FirstMinutesTests
         }
 
         public int[] HotShards => [.. LedBy(1)];
+
+        public long Announce(int[] shards, int inSeconds, int minutes, double factor)
+        {
+            var start = DateTimeOffset.FromUnixTimeSeconds((_cluster.WallMs / 1000) + inSeconds);
+            var sale = new UsageEvent { Name = "sale", Start = $"{start:s}Z", Minutes = minutes, Factor = factor };
+            _balancer.DefaultPolicy = BalancingPolicy.Default with
+            {
+                Profiles = [new UsageProfile { Shards = [.. shards], Events = [sale] }],
+            };
+            return start.ToUnixTimeMilliseconds();
+        }
 
         public ControllerRound Decide() =>
             _balancer.Decide(_cluster.ViewOf(1), _cluster.MonotonicMicros / 1000, _cluster.WallMs);

@@ -90,7 +90,8 @@ public sealed class BalancerService(
     {
         var views = Read(view);
         var known = models.Forecast(views, Steps);
-        var round = _early.Complete(known, [.. view.Map.Shards.Select(shard => shard.Id)], Steps, unixMs);
+        var round = _early.Complete(
+            known, [.. view.Map.Shards.Select(shard => shard.Id)], _policy.UsageOf, Steps, unixMs);
         var tenants = _tenantRound = _tenants.Plan(view, _policy, views, models.Acting, unixMs);
         round = tenants.Corrections.OfShards(round, tenants.Shards);
         _entries.Update(view, models.Acting, Steps);

@@ -14,7 +14,8 @@ internal sealed class EarlyForecasts(LoadKeeper loads)
     private const int SecondsMax = 120;
 
     /// <summary>The round with an answer for each shard of which any load is known, by id.</summary>
-    public ForecastRound Complete(ForecastRound round, IReadOnlyCollection<int> shards, int steps, long unixMs)
+    public ForecastRound Complete(
+        ForecastRound round, IReadOnlyCollection<int> shards, Func<int, KnownUsage?> usageOf, int steps, long unixMs)
     {
         var told = round.Series.Where(HasAnswer).ToDictionary(series => (int)series.Id.Value);
         if (told.Count == shards.Count)
@@ -29,9 +30,12 @@ internal sealed class EarlyForecasts(LoadKeeper loads)
             }
             else if (SamplesOf(shard, unixMs) is { Length: > 0 } samples)
             {
-                var early = EarlyForecast.Of(samples, SampleSeconds, steps);
+                var (early, parts) = usageOf(shard) is { } usage
+                    ? EarlyForecast.WithUsage(samples, SampleSeconds, steps, usage, unixMs / 1000.0)
+                    : (EarlyForecast.Of(samples, SampleSeconds, steps), []);
                 series.Add(new SeriesForecast(new SeriesId(shard), early, [])
                 {
+                    Parts = parts,
                     HistoryCount = histories.GetValueOrDefault(shard),
                     StartUnixMs = unixMs - (long)(early.AgeSeconds * 1000),
                 });
@@ -40,9 +44,7 @@ internal sealed class EarlyForecasts(LoadKeeper loads)
         return round with { Series = series };
     }
 
-    /// <summary>What a profile tells of a load is more than its first minutes do.</summary>
-    private static bool HasAnswer(SeriesForecast series) =>
-        series.Forecast.State != ForecastState.NotEnoughHistory || series.Parts.Count > 0;
+    private static bool HasAnswer(SeriesForecast series) => series.Forecast.State != ForecastState.NotEnoughHistory;
 
     /// <summary>Means of some seconds each, the newest last; one that nobody measured repeats the one before.</summary>
     private double[] SamplesOf(int shard, long unixMs)

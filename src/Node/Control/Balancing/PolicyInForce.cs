@@ -37,8 +37,9 @@ internal sealed class PolicyInForce
         PinnedShards = ProfileShards.SuccessorsOf(policy.PinnedShards, view.Map),
     };
 
-    public SeriesView WithUsage(SeriesView view) =>
-        view with { Usage = _usages.GetValueOrDefault((int)view.Id.Value) };
+    public KnownUsage? UsageOf(int shard) => _usages.GetValueOrDefault(shard);
+
+    public SeriesView WithUsage(SeriesView view) => view with { Usage = UsageOf((int)view.Id.Value) };
 
     public SeriesView WithTenantUsage(SeriesView view) =>
         view with { Usage = _tenantUsages.GetValueOrDefault((int)view.Id.Value) };
