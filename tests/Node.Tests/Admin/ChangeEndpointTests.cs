@@ -65,6 +65,18 @@ public sealed class ChangeEndpointTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_leader_transfer_shows_no_bytes_of_an_earlier_copy()
+    {
+        _cluster.Apply(new StartMigration(MoveKind.LeaderTransfer, 1, 1, 2, "test", 0));
+        _cluster.Apply(new AdvanceMigration(1, MigrationStage.Planned, MigrationStage.SwitchingOver, 10_000, 0, "")
+        {
+            WireBytes = 6_000,
+        });
+        var move = await OnlyMoveAsync();
+        Assert.Equal(("SwitchingOver", 0, 0, 0), (move.Stage, move.BytesMoved, move.BytesTotal, move.BytesOnWire));
+    }
+
+    [Fact]
     public async Task A_node_that_holds_a_copy_only_takes_the_leadership()
     {
         using var begun = await _bench.SendAsync(HttpMethod.Post, Migrations, Move(1, "n1", "n2"));

@@ -1,3 +1,4 @@
+using ShardStore.Balancer;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Interfaces.Admin.Contracts;
@@ -42,6 +43,9 @@ internal static class MigrationViews
 
     private static MigrationView Of(ClusterReading reading, MigrationRecord migration, ShardStatus? status)
     {
+        // The leader reports the last copy that it has sent to a replica, whichever move that belonged to.
+        if (migration.Kind == MoveKind.LeaderTransfer)
+            (migration, status) = (migration with { Bytes = 0, WireBytes = 0 }, null);
         var moved = Moved(migration, status);
         var total = Math.Max(migration.Bytes, Math.Max(moved, status?.SnapshotTotalBytes ?? 0));
         var seconds = Math.Max(1, reading.UnixMs - migration.StageSinceMs) / 1000.0;
