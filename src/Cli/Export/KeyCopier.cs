@@ -13,6 +13,7 @@ internal sealed class KeyCopier(ExportSides sides, ExportState state, ExportOpti
     private const int NamedKeysMax = 1_000;
 
     private readonly Dictionary<KeyName, int> _largeCopies = [];
+    private readonly HashSet<KeyName> _skipped = [];
     private readonly LargeKeyCopier _large = new(sides, state);
 
     /// <summary>The operator has asked to replace the keys of other clients too.</summary>
@@ -151,7 +152,8 @@ internal sealed class KeyCopier(ExportSides sides, ExportState state, ExportOpti
         if (held.Exists)
             await sides.Target.WriteAsync(source.Name.Database, [["DEL", source.Name.Key]], stop);
         Written.Record(source.Name, held.Fingerprint, WrittenKeys.Skipped);
-        progress.Say($"left out {source.Name}, because {problem}");
+        if (_skipped.Count < NamedKeysMax ? _skipped.Add(source.Name) : !_skipped.Contains(source.Name))
+            progress.Say($"left out {source.Name}, because {problem}");
     }
 
     private void NoteCopy(KeySize source, bool exists)

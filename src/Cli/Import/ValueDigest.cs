@@ -27,7 +27,10 @@ internal enum DigestParts
 /// </summary>
 internal sealed class ValueDigest(KeyType type, long nowMs, DigestParts parts) : RdbVisitor
 {
-    private ulong _expiringSum;
+    private const int HyperLogLogHeaderBytes = 16;
+    private const int HyperLogLogBytesMax = 32 << 10;
+
+    private ulong _transientSum;
     private long _listIndex;
     private ulong _group;
     private ulong _consumer;
@@ -35,8 +38,9 @@ internal sealed class ValueDigest(KeyType type, long nowMs, DigestParts parts) :
 
     public ulong Sum { get; private set; }
 
-    /// <summary>Leaves out the hash fields that have a TTL, so it does not depend on the time.</summary>
-    public ulong LastingSum => Sum - _expiringSum;
+    /// <summary>Leaves out what changes without a write: hash fields that have a TTL, and the count that PFCOUNT caches
+    /// in the header of a HyperLogLog.</summary>
+    public ulong LastingSum => Sum - _transientSum;
 
     private bool IsExact => parts.HasFlag(DigestParts.Unreplicated);
 
@@ -52,7 +56,16 @@ internal sealed class ValueDigest(KeyType type, long nowMs, DigestParts parts) :
                 ? DigestParts.SeenTimes : DigestParts.None);
     }
 
-    public override void OnString(ReadOnlySpan<byte> value) => OnStringHash(Hash(value));
+    public override void OnString(ReadOnlySpan<byte> value)
+    {
+        if (value.StartsWith("HYLL"u8) && value.Length is >= HyperLogLogHeaderBytes and <= HyperLogLogBytesMax)
+        {
+            Add(Hash(value[..HyperLogLogHeaderBytes]), HyperLogLogHeaderBytes);
+            _transientSum = Sum;
+            value = value[HyperLogLogHeaderBytes..];
+        }
+        OnStringHash(Hash(value));
+    }
 
     /// <summary>For a string whose <see cref="Hash"/> was computed in parts.</summary>
     public void OnStringHash(ulong hash) => Add(hash);
@@ -85,7 +98,7 @@ internal sealed class ValueDigest(KeyType type, long nowMs, DigestParts parts) :
         var before = Sum;
         if (expireAtMs == 0 || expireAtMs > nowMs)
             Add(Hash(name), Hash(value), (ulong)expireAtMs);
-        _expiringSum += expireAtMs == 0 ? 0 : Sum - before;
+        _transientSum += expireAtMs == 0 ? 0 : Sum - before;
     }
 
     public override void OnScored(ReadOnlySpan<byte> member, double score) =>

@@ -52,6 +52,20 @@ public sealed class ExportSafetyTests(StandaloneNodes nodes) : ExportScene(nodes
     }
 
     [ToolFact(RedisProcess.Path)]
+    public async Task Counting_a_HyperLogLog_in_the_target_is_not_a_write()
+    {
+        using var redis = await RedisProcess.StartAsync();
+        using var target = await RespClient.ConnectAsync(redis.Port);
+        Plain.Call("pfadd visitors a");
+        await using var export = await FollowAsync(redis.Port);
+        Assert.Equal(":1", target.Call("pfcount visitors"));
+
+        Plain.Call("pfadd visitors b");
+
+        await UntilAsync(export, () => target.Call("pfcount visitors") == ":2");
+    }
+
+    [ToolFact(RedisProcess.Path)]
     public async Task Applied_changes_are_trimmed_and_a_flush_or_a_swap_leaves_other_keys_alone()
     {
         using var redis = await RedisProcess.StartAsync();
