@@ -59,7 +59,7 @@ internal sealed class KeyCopier(ExportSides sides, ExportState state, ExportOpti
             return ["DEL", key];
         var payload = new RdbWriter(1 + record.Value.Length + DumpFormat.TailBytes);
         payload.WriteByte((byte)record.Type);
-        payload.WriteRaw(record.Value.Span);
+        payload.WriteValue(record.Type, record.Value.Span);
         var version = record.Type switch
         {
             RdbType.ExpiringHash => DumpFormat.Redis74,

@@ -71,8 +71,8 @@ internal sealed class RdbExport(Stream output, RdbFormat format, bool dropsField
 
     private static RdbRecord RecordOf(KvBytes key, ReadOnlySpan<byte> value, long expireAtMs)
     {
-        var text = new RdbWriter(value.Length + DumpFormat.TailBytes);
-        text.WriteString(value);
+        var text = new RdbWriter();
+        text.WriteSparseString(value);
         return new RdbRecord(key, RdbType.String, text.Written.ToArray(), expireAtMs);
     }
 

@@ -85,6 +85,11 @@ internal static class DumpCommands
             head.WriteByte(dump[0]);
             head.WriteString(key);
             var value = dump[1..^DumpFormat.TailBytes];
+            if (dump[0] == (byte)RdbType.String && RdbWriter.IsSparse(value))
+            {
+                head.WriteValue(RdbType.String, value);
+                value = default;
+            }
             reply.WriteBulkHeader(head.Written.Length + value.Length);
             reply.WriteRaw(head.Written);
             reply.WriteRaw(value);

@@ -15,9 +15,14 @@ public sealed class RdbWriter(int capacity = 256)
     public const byte Int32 = 0xC2;
     public const byte Compressed = 0xC3;
 
+    private const int SparseBytesMin = 256;
+
     private readonly ArrayBufferWriter<byte> _bytes = new(capacity);
 
     public ReadOnlySpan<byte> Written => _bytes.WrittenSpan;
+
+    public static bool IsSparse(ReadOnlySpan<byte> value) =>
+        value.Length >= SparseBytesMin && value.Count((byte)0) > value.Length / 2;
 
     public void WriteByte(byte value) => WriteRaw([value]);
 
@@ -51,6 +56,35 @@ public sealed class RdbWriter(int capacity = 256)
         }
         WriteLength((ulong)value.Length);
         WriteRaw(value);
+    }
+
+    /// <summary>Compresses a string that consists mostly of zeros, such as a bitmap. This is not for DUMP, whose reply
+    /// a script may store, so that it must be the same in all releases.</summary>
+    public void WriteSparseString(ReadOnlySpan<byte> value)
+    {
+        if (IsSparse(value))
+        {
+            var packed = new RdbWriter();
+            Lzf.PackZeros(value, packed);
+            if (packed.Written.Length < value.Length)
+            {
+                WriteByte(Compressed);
+                WriteLength((ulong)packed.Written.Length);
+                WriteLength((ulong)value.Length);
+                WriteRaw(packed.Written);
+                return;
+            }
+        }
+        WriteString(value);
+    }
+
+    /// <summary>Writes a value that is in the RDB format already, and compresses it if it is a sparse string.</summary>
+    public void WriteValue(RdbType type, ReadOnlySpan<byte> encoded)
+    {
+        if (type == RdbType.String && encoded is [< Int8, ..])
+            WriteSparseString(new RdbReader(encoded).ReadString());
+        else
+            WriteRaw(encoded);
     }
 
     private void WriteLittleEndian(long value, int bytes)

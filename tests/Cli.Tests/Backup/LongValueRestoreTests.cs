@@ -53,4 +53,20 @@ public sealed class LongValueRestoreTests(RestoreNode node)
 
         Assert.Equal(expected, client.Pipeline(s_reads));
     }
+
+    [Fact]
+    public async Task A_bitmap_stays_small_in_an_export_and_after_its_import()
+    {
+        using var client = await node.ConnectToEmptyAsync();
+        client.Call("setbit sparse 400000000 1");
+        var file = node.NewPath();
+        await RestoreNode.RunAsync("", "export", "--admin", node.Admin, "--to", file);
+        client.Call("flushall");
+
+        await node.ImportAsync("", file);
+
+        Assert.InRange(new FileInfo(file).Length, 1, 600_000);
+        Assert.Equal([":400000000", ":1"], client.Pipeline("bitpos sparse 1", "bitcount sparse"));
+        Assert.InRange(long.Parse(client.Call("memory usage sparse")[1..]), 1, 10_000);
+    }
 }
