@@ -14,8 +14,13 @@ internal sealed class ExportChanges(TargetDatabases cluster, Uri admin, string n
 {
     public const string Group = "export";
 
-    /// <summary>A key that changes often is copied only once for so many entries.</summary>
-    private const int MergedChangesMax = 20_000;
+    /// <summary>A key is copied only once for so many entries. The further an export is behind, the less it therefore
+    /// does for each write, which lets it catch up with more writes than it could copy one by one.</summary>
+    private const int MergedEntriesMax = 500_000;
+
+    /// <summary>The memory for the changes of one read, each of which takes its key and a fixed amount.</summary>
+    private const int ChangesBytesMax = 16 << 20;
+    private const int ChangeBytes = 300;
 
     private AdminClient _admin = new(admin, ChangesCommand.Timeout);
     private Uri[] _nodes = [];
@@ -74,16 +79,26 @@ internal sealed class ExportChanges(TargetDatabases cluster, Uri admin, string n
         _cursor.Seek(position.Id, position.Sequence);
     }
 
+    /// <summary>Returns the resyncs, the first change of each key, and at the end the last entry that was read.
+    /// </summary>
     public async Task<List<KeyChange>> ReadAsync(TimeSpan wait, CancellationToken stop)
     {
-        var changes = await _cursor!.ReadAsync(wait, stop);
-        for (var count = changes.Count; count >= ChangeCursor.BatchEntries && changes.Count < MergedChangesMax;)
+        var (changes, names, entries, bytes) = (new List<KeyChange>(), new HashSet<KeyName>(), 0, 0L);
+        for (var hasMore = true; hasMore && entries < MergedEntriesMax && bytes < ChangesBytesMax;)
         {
-            var more = await _cursor.ReadAsync(TimeSpan.Zero, stop);
-            changes.AddRange(more);
-            count = more.Count;
+            var batch = await _cursor!.ReadAsync(entries == 0 ? wait : TimeSpan.Zero, stop);
+            foreach (var change in batch)
+            {
+                _last = change;
+                if (change.Kind != ChangeKind.Resync && !names.Add(new((ulong)change.Database, change.Key)))
+                    continue;
+                changes.Add(change);
+                bytes += ChangeBytes + change.Key.Length;
+            }
+            (entries, hasMore) = (entries + batch.Count, batch.Count >= ChangeCursor.BatchEntries);
         }
-        _last = changes is [.., var last] ? last : _last;
+        if (changes is [.., var kept] && _last is { } last && kept.Sequence != last.Sequence)
+            changes.Add(last);
         return changes;
     }
 

@@ -31,6 +31,8 @@ internal sealed class TargetRouter(NodeAddress seed, SourceAccess access) : IDis
     /// <summary>The node that describes a Redis Cluster, or null for a single server.</summary>
     private NodeAddress? _guide;
 
+    private NodeAddress[] _replicas = [];
+
     public NodeAddress[] Masters { get; private set; } = [seed];
 
     /// <summary>Grows whenever a slot is found to be moving or to have moved.</summary>
@@ -38,10 +40,10 @@ internal sealed class TargetRouter(NodeAddress seed, SourceAccess access) : IDis
 
     public static string CodeOf(RespReply reply) => reply.IsError ? reply.Text.Split(' ', 2)[0] : "";
 
-    /// <summary>Replaces all connections. Any known master can describe a cluster whose seed is down.</summary>
+    /// <summary>Replaces all connections. Any known node can describe a cluster whose seed is down.</summary>
     public async Task ConnectAsync(CancellationToken stop)
     {
-        NodeAddress[] known = [.. Masters.Prepend(seed).Distinct()];
+        NodeAddress[] known = [.. Masters.Prepend(seed).Union(_replicas)];
         foreach (var address in known)
         {
             Dispose();
@@ -68,11 +70,15 @@ internal sealed class TargetRouter(NodeAddress seed, SourceAccess access) : IDis
             throw new IOException($"the cluster of the target {guide} has no slots");
         foreach (var range in ranges.Select(range => range.Items.ToArray()))
         {
-            var master = AddressOf(range[2].Items.Span[0].Text, (int)range[2].Items.Span[1].Integer, guide);
+            var master = NodeOf(range[2]);
             for (var slot = (int)range[0].Integer; slot <= range[1].Integer; slot++)
                 (Moves, _owners[slot]) = (Moves + (_owners[slot] == master ? 0 : 1), master);
         }
         Masters = [.. _owners.Distinct()];
+        _replicas = [.. ranges.SelectMany(range => range.Items[3..].ToArray()).Select(NodeOf).Distinct()];
+
+        NodeAddress NodeOf(RespReply node) =>
+            AddressOf(node.Items.Span[0].Text, (int)node.Items.Span[1].Integer, guide);
     }
 
     /// <summary>Throws any error. The database is null for a command that does not depend on it.</summary>

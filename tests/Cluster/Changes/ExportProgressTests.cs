@@ -115,6 +115,52 @@ public sealed class ExportProgressTests(StandaloneNodes nodes) : ExportScene(nod
     }
 
     [ToolFact(RedisProcess.Path)]
+    public async Task An_export_finds_the_replica_that_replaces_the_only_master_of_a_cluster()
+    {
+        var bus = Ports.Free(1)[0];
+        using var replica = await StartClusterNodeAsync("replica", bus);
+        using var successor = await RespClient.ConnectAsync(replica.Port);
+        await using var export = await FollowUntilTheMasterDiesAsync();
+
+        Assert.Equal("+OK", successor.Call("cluster failover takeover"));
+
+        await PassMarkAsync(export, successor);
+
+        async Task<InProcessCommand> FollowUntilTheMasterDiesAsync()
+        {
+            using var master = await StartClusterNodeAsync("master", Ports.Free(1)[0]);
+            using var first = await RespClient.ConnectAsync(master.Port);
+            first.Pipeline("config set repl-diskless-sync-delay 0 repl-ping-replica-period 1",
+                "cluster addslotsrange 0 16383", $"cluster meet 127.0.0.1 {replica.Port} {bus}");
+            var replicate = $"cluster replicate {first.Call("cluster myid")}";
+            await Waiting.UntilAsync(() => successor.Call(replicate) == "+OK", Patience, () => "no replica");
+            await Waiting.UntilAsync(
+                () => first.Call("cluster slots").Contains($":{replica.Port},"), Patience, () => "it is not listed");
+            return await FollowAsync(master.Port);
+        }
+    }
+
+    [ToolFact(RedisProcess.Path)]
+    public async Task A_backlog_of_changes_to_one_key_is_copied_once_and_a_bitmap_is_sent_compressed()
+    {
+        using var redis = await RedisProcess.StartAsync();
+        using var target = await RespClient.ConnectAsync(redis.Port);
+        await using (var export = await FollowAsync(redis.Port))
+            Assert.Equal(0, await export.StopAsync());
+        Plain.Call("setbit bits 40000000 1");
+        for (var i = 0; i < 25; i++)
+            Plain.Pipeline(Enumerable.Repeat("incr count", 1_000));
+        await RelayedAsync();
+        target.Call("config resetstat");
+
+        (await ExportAsync(redis.Port)).Checked();
+
+        Assert.Contains("cmdstat_type:calls=2,", target.Call("info commandstats"));
+        Assert.InRange(StandaloneNodes.Statistic(target, "total_net_input_bytes"), 1, 100_000);
+        Assert.Equal(["\"25000\"", ":40000000"], target.Pipeline("get count", "bitpos bits 1"));
+    }
+
+    [ToolFact(RedisProcess.Path)]
     public async Task An_export_continues_without_the_node_through_which_it_was_started()
     {
         using var redis = await RedisProcess.StartAsync();
