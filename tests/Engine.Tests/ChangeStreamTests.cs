@@ -372,6 +372,21 @@ public sealed class ChangeStreamTests
     }
 
     [Fact]
+    public void Neither_creating_nor_deleting_a_stream_lists_the_records_of_the_store()
+    {
+        var store = (DictionaryStore)_shard.Leader.Store;
+        _shard.Write("set other 1");
+        var scans = store.ScanCount;
+
+        Define();
+        _shard.Write("set k 1");
+        Follow(new(2, []));
+
+        Assert.Empty(_shard.Leader.Outboxes.All);
+        Assert.Equal(scans, store.ScanCount);
+    }
+
+    [Fact]
     public void Waiting_changes_are_appended_once_after_a_split_and_a_merge()
     {
         Define();

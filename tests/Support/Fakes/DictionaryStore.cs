@@ -25,6 +25,8 @@ internal sealed class DictionaryStore : IKeyValueStore
     /// <summary>The bytes of values that were read or written, plus a fixed amount for each access.</summary>
     public long TouchedBytes { get; private set; }
 
+    public long ScanCount { get; private set; }
+
     private IEnumerable<Entry> Live => _records.Where(entry => entry != null)!;
 
     public bool TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into)
@@ -87,6 +89,7 @@ internal sealed class DictionaryStore : IKeyValueStore
 
     public ulong Scan(ulong cursor, int recordsMax, IRecordVisitor visitor)
     {
+        ScanCount++;
         var visited = 0;
         for (var place = (int)cursor; place < _records.Count; place++)
         {
