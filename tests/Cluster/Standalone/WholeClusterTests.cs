@@ -170,5 +170,7 @@ public sealed class WholeClusterTests(StandaloneNodes nodes)
         }
         Assert.Equal(command == "save" ? "+OK" : "+Background saving started", client.Call(command));
         await WaitForSaveAsync(client);
+        Assert.Equal($"[\"dir\", \"{Path.GetDirectoryName(path)}\"]", client.Call("config get dir"));
+        Assert.Equal("""["dbfilename", "dump.rdb"]""", client.Call("config get dbfilename"));
     }
 }

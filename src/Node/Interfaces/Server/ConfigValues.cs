@@ -90,6 +90,8 @@ public sealed class ConfigValues
                 options.Limits.Request.RequestBytesMax.ToString(CultureInfo.InvariantCulture),
             // Never told. CONFIG SET changes the default user.
             ["requirepass"] = "",
+            ["dir"] = Path.GetDirectoryName(options.SavePath) ?? "",
+            ["dbfilename"] = Path.GetFileName(options.SavePath) ?? "",
             ["bind"] = options.Listen.Address.ToString(),
             ["port"] = options.Listen.Port.ToString(CultureInfo.InvariantCulture),
         }.Select(pair => ConfigRow.Fixed(pair.Key, pair.Value));
