@@ -189,8 +189,10 @@ public sealed class SimulatedClient(SimulatedCluster cluster, History history, O
         }
         else if (ErrorReplies.IsRefusal(error, cluster))
         {
-            // Before a cluster is founded, and its shards have leaders, nothing can be served.
-            if (history.ByKey[_current!.Key].Exists(operation => operation.IsKnown))
+            // Before a cluster is founded, and its shards have leaders, nothing can be served. One node may also
+            // finish its start a little later than the others.
+            if (history.ByKey[_current!.Key].Exists(operation => operation.IsKnown)
+                && !error.Contains("This node has just started", StringComparison.Ordinal))
                 _world.Counters.Count("refusals");
             TryElsewhere();
         }
