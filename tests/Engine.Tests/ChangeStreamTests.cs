@@ -158,6 +158,9 @@ public sealed class ChangeStreamTests
         [
             () => _shard.Write(writes), () => Relay(trims: false), () => _shard.Write(writes), () => Relay(),
             () => _shard.Write("xgroup create changes:c g 0", "xreadgroup group g c streams changes:c >"),
+            () => _shard.Write("xgroup create changes:c h 0"),
+            () => _shard.Write("shardstore.once 1 1 1 xreadgroup group h c streams changes:c >"),
+            () => _shard.Write($"shardstore.once 1 1 2 {writes[0]}"),
             () => _shard.Write("xtrim changes:c maxlen 300"),
             () => Follow(new(2, []) { Retired = [_definition with { Id = 2, RetiredId = 1 }] }),
             () => _shard.Write(writes),

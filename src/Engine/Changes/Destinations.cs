@@ -17,6 +17,10 @@ public sealed class Destinations
     /// <summary>The smallest page is more than this many times as long as its key.</summary>
     private const int PageBytesPerKeyByte = 11;
 
+    /// <summary>A store that shrinks by this much may have dropped a reply, which must then no longer be exempt.
+    /// </summary>
+    private const int LargeReplyBytes = 16 << 10;
+
     private readonly IKeyValueStore _store;
     private readonly RecordBuffer _head = new();
     private readonly long[] _bytesOfDatabase = new long[Databases.CountMax];
@@ -32,7 +36,7 @@ public sealed class Destinations
 
     private volatile long[]? _lastMeasured;
     private long _bytes;
-    private (int Generation, long AbandonedBytes, long Bytes) _pageKeys;
+    private (int Generation, long AbandonedBytes, long LiveBytes, long Bytes) _overhead;
 
     internal Destinations(IKeyValueStore store) => _store = store;
 
@@ -122,18 +126,23 @@ public sealed class Destinations
     }
 
     /// <summary>The size of the streams in the store, after <see cref="Settle"/>. The size of a collection leaves out
-    /// the keys of its pages, whose number is not stored. They are therefore taken from the bytes that nothing else
-    /// explains, which also exempts the page keys of other collections, about 2% of those.</summary>
+    /// the keys of its pages, whose number is not stored, and the replies to XREADGROUP that sessions keep for a retry.
+    /// They are therefore taken from the bytes that nothing else explains, which also exempts other replies and the
+    /// page keys of other collections, about 2% of those.</summary>
     internal long StoredBytes(long abandonedBytes, long outboxBytes)
     {
         if (_bytes == 0)
             return 0;
-        if ((_pageKeys.Generation, _pageKeys.AbandonedBytes) != (_generation, abandonedBytes))
+        var liveBytes = _store.LiveBytes - outboxBytes;
+        if ((_overhead.Generation, _overhead.AbandonedBytes) != (_generation, abandonedBytes)
+            || liveBytes < _overhead.LiveBytes - LargeReplyBytes)
         {
-            var unexplained = _store.LiveBytes - abandonedBytes - outboxBytes - (_store.MeasureDatabases()?.Sum() ?? 0);
-            _pageKeys = (_generation, abandonedBytes, Math.Clamp(unexplained, 0, _bytes / PageBytesPerKeyByte));
+            var bytes = _store.MeasureDatabases() is { } databases
+                ? Math.Clamp(liveBytes - abandonedBytes - databases.Sum(), 0, ExemptLimits * _bytes)
+                : _bytes / PageBytesPerKeyByte;
+            _overhead = (_generation, abandonedBytes, liveBytes, bytes);
         }
-        return _bytes + _pageKeys.Bytes;
+        return _bytes + _overhead.Bytes;
     }
 
     private bool IsSwapped(int database) => (_swapped >> database & 1) != 0;
