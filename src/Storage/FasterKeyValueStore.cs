@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using ShardStore.Storage.Checkpoints;
 using ShardStore.Storage.Faster;
 using ShardStore.Storage.Files;
+using ShardStore.Storage.Space;
 
 namespace ShardStore.Storage;
 
@@ -19,6 +20,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
     private readonly StoreOptions _options;
     private readonly StoreBudget _budget;
     private readonly List<ShardLog> _retired = [];
+    private readonly StoreSpace _space = new();
 
     /// <summary>The files that snapshots and scrubs are reading. They survive deletion, but not a punched hole.
     /// </summary>
@@ -63,6 +65,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
     public bool IsInMemory => _log.HeadAddress <= _log.BeginAddress;
     public IStoreMaintenance Maintenance => this;
     public long UncheckpointedBytes => _log.TailAddress - _checkpointed.Tail;
+    public long UnwrittenBytes => _space.UnwrittenBytes;
     public long ReclaimableBytes => _log.BeginAddress - _checkpointed.Begin + _clearedBytes;
     public bool IsEvicting => _log.Memory.IsEvicting;
 
@@ -79,6 +82,8 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
 
     /// <summary>Maintenance can wait until corruption has been repaired, and must not overlap a checkpoint.</summary>
     private bool MayMaintain => _run is null && Damage is null;
+
+    private bool MaySeal => _newest?.Generation == _log.Generation && Damage is null && _options.MaySeal();
 
     public bool TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into)
     {
@@ -197,6 +202,8 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
     public bool FindExpired(long nowMs, int keysMax, IRecordVisitor visitor) =>
         _log.Expiries.Find(_log, nowMs, keysMax, Translate(visitor));
 
+    public void UseAccount(IDiskAccount account) => _space.Account = account;
+
     public void Tick(long nowMs)
     {
         _log.Device.ThrowIfFailed();
@@ -204,12 +211,13 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
             return;
         long meanBytes = LiveBytes / Math.Max(1, _records.Counters.RecordCount);
         _log.Device.TypicalRecordBytes = (int)Math.Min(meanBytes + LogShape.RecordOverheadBytes, ReadAheadBytesMax);
+        _space.Count(_log);
         PunchIfDue();
-        if (_newest?.Generation != _log.Generation || Damage is not null || !_options.MaySeal())
+        if (!MaySeal)
             return;
         foreach (SegmentFiles files in _openFiles.Where(files => files.Directory == _log.Directory))
             files.FollowSealing(_sealer.Done);
-        _sealer.Tick(nowMs, _newest.LastSegment, LogCompactor.CompactedBytes(_records.Counters));
+        _sealer.Tick(nowMs, _newest!.LastSegment, LogCompactor.CompactedBytes(_records.Counters));
     }
 
     public bool HasWork(bool isIdle) => MayMaintain && _maintenance.HasWork(_records.Counters, isIdle);
@@ -220,6 +228,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         {
             if (MayMaintain)
                 _maintenance.Step(_records.Counters, isIdle);
+            _space.OnWritten(_log);
         }
         catch (StorageCorruptException damage)
         {
@@ -256,6 +265,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         _run = null;
         CheckpointManifest manifest = run.Work.GetAwaiter().GetResult();
         _newest = manifest;
+        _space.Count(_log);
         DisposeRetired();
         StoreFiles.DeleteOutdated(_directory, manifest, _log.Generation);
         if (run.Log != _log)
@@ -265,6 +275,8 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         _maintenance.OnCheckpointed();
         _isPunchDue = true;
         PunchIfDue();
+        if (_space.IsScarce && MaySeal)
+            _sealer.SealBelow(manifest.LastSegment);
         return manifest.State;
     }
 
@@ -301,6 +313,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         _run = null;
         DisposeRetired();
         _log.Dispose();
+        _space.Dispose();
     }
 
     internal KeySpace Stored(KeySpace space) => _map is { } map ? map.Stored(space) : space;
@@ -315,8 +328,9 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         _records = records;
         _scanner = new LogScanner(log, records);
         _keys = new KeyScanner(log, _options.ScanRandomReadBytesMax);
-        _maintenance = new LogMaintenance(log, _budget, records.Sizes);
-        _sealer = new SegmentSealer(log, corruption => _damage = corruption, _options.OnSealingFailed);
+        _sealer = new SegmentSealer(log, _space, corruption => _damage = corruption, _options.OnSealingFailed);
+        _maintenance = new LogMaintenance(log, _budget, records.Sizes, _space, _sealer);
+        _space.Count(log);
         _checkpointed = (log.BeginAddress, log.TailAddress);
     }
 
@@ -334,6 +348,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
     /// <summary>Corruption that maintenance finds must not fail the write that pays for it.</summary>
     private void PayForWrite()
     {
+        _space.OnWritten(_log);
         try
         {
             if (MayMaintain)

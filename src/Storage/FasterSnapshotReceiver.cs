@@ -60,6 +60,9 @@ internal sealed class FasterSnapshotReceiver : ISnapshotReceiver
         NextChunk = number + 1;
     }
 
+    public int DiskBytesOf(ReadOnlySpan<byte> chunk) =>
+        ChunkCodec.IsStored(chunk) && _options.MaySeal() ? chunk.Length : ChunkCodec.RawBytesMax;
+
     public void Complete()
     {
         if (_manifest is not { } manifest)

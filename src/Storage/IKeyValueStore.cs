@@ -225,6 +225,9 @@ public interface ISnapshotReceiver : IDisposable
     /// <summary>Throws <see cref="StorageCorruptException"/> when the chunk is damaged or not the next.</summary>
     void WriteChunk(int number, ReadOnlySpan<byte> chunk);
 
+    /// <summary>The most disk space that writing the chunk takes. Any thread.</summary>
+    int DiskBytesOf(ReadOnlySpan<byte> chunk) => chunk.Length;
+
     /// <summary>Makes everything durable; afterwards the engine can open the directory.</summary>
     void Complete();
 }

@@ -1,3 +1,5 @@
+using ShardStore.Storage.Space;
+
 namespace ShardStore.Storage;
 
 /// <summary>The work that keeps a store's memory and disk usage in proportion to its live data. None of it changes the
@@ -7,11 +9,21 @@ public interface IStoreMaintenance
     /// <summary>How much the store's files have grown since the last checkpoint began. Unit: bytes.</summary>
     long UncheckpointedBytes { get; }
 
+    /// <summary>The part of the log that is only in memory, and that the store has claimed for its next checkpoint.
+    /// Unit: bytes.</summary>
+    long UnwrittenBytes => UncheckpointedBytes;
+
     /// <summary>The disk space that the next checkpoint frees. Unit: bytes.</summary>
     long ReclaimableBytes { get; }
 
     /// <summary>The store holds more than its share of the node's memory, and gives some back at each tick.</summary>
     bool IsEvicting { get; }
+
+    /// <summary>From now on, the store claims its disk space there, and reclaims all that it can when space is scarce.
+    /// Unlike the other members, it may be called from any thread.</summary>
+    void UseAccount(IDiskAccount account)
+    {
+    }
 
     /// <summary>Adjusts the store to its share of the node's memory. This is quick, and must be called with a monotonic
     /// time: several times per second while the store is used or <see cref="IsEvicting"/>, otherwise every few seconds.

@@ -133,6 +133,7 @@ public sealed class LogCommitterThread : ILogCommitter, IDisposable
         Interlocked.Exchange(ref _committingSince, started);
         try
         {
+            _log.IsSpaceScarce = _world.Space.IsScarce;
             _log.Commit(CollectionsMarshal.AsSpan(_together));
         }
         catch (LogSpaceException full)

@@ -11,6 +11,10 @@ internal sealed class LogCompactor(ShardLog log, StoreBudget budget, DatabaseSiz
     public bool Exceeds(double factor, in StoreCounters counters) => log.BeginAddress < log.ReadOnlyAddress
         && log.TailAddress - log.BeginAddress > budget.SlackBytes + (factor * CompactedBytes(counters));
 
+    /// <summary>Whether compaction would free more than a page.</summary>
+    public bool HasDeadSpace(in StoreCounters counters) => log.BeginAddress < log.ReadOnlyAddress
+        && log.TailAddress - log.BeginAddress > log.Shape.PageBytes + CompactedBytes(counters);
+
     /// <summary>The size of a log that holds only the live records.</summary>
     public static long CompactedBytes(in StoreCounters counters) =>
         counters.LiveBytes + (counters.RecordCount * LogShape.RecordOverheadBytes);

@@ -19,6 +19,10 @@ internal sealed class LogFiles(string directory, long segmentBytes) : IDisposabl
     public string PathOf(int segment) =>
         _open.TryGetValue(segment, out SegmentFile? file) ? file.Path : SegmentNames.Raw(directory, segment);
 
+    /// <summary>Does not look at the disk, so it is false for a segment that has not been read.</summary>
+    public bool IsCompressedAt(long address) =>
+        _open.TryGetValue((int)(address / segmentBytes), out SegmentFile? file) && file.IsCompressed;
+
     /// <summary>Creates the segment if necessary.</summary>
     public SafeFileHandle ForWriting(int segment)
     {

@@ -1,9 +1,12 @@
+using ShardStore.Storage.Space;
+
 namespace ShardStore.Storage.Faster;
 
 /// <summary>Decides when a log is compacted and when its index grows. Writes pay for both in small steps, so that the
 /// work keeps up with any load. What remains after deletes, or when the writes stop, is left to <see cref="Step"/>.
 /// </summary>
-internal sealed class LogMaintenance(ShardLog log, StoreBudget budget, DatabaseSizes sizes)
+internal sealed class LogMaintenance(
+    ShardLog log, StoreBudget budget, DatabaseSizes sizes, StoreSpace space, SegmentSealer sealer)
 {
     // The size of the log relative to its live records at which compaction starts.
     private const double IdleFactor = 1.5;
@@ -61,14 +64,21 @@ internal sealed class LogMaintenance(ShardLog log, StoreBudget budget, DatabaseS
             _passEnd = log.TailAddress;
     }
 
-    private bool NeedsCompaction(in StoreCounters counters, bool isIdle) =>
-        log.BeginAddress < _passEnd && _compactor.Exceeds(isIdle ? IdleFactor : BehindFactor, counters);
+    private bool NeedsCompaction(in StoreCounters counters, bool isIdle) => log.BeginAddress < _passEnd
+        && (space.IsScarce
+            ? _compactor.HasDeadSpace(counters) && HasRoom()
+            : _compactor.Exceeds(isIdle ? IdleFactor : BehindFactor, counters));
+
+    /// <summary>Records from a compressed segment take more space than before until they are compressed again.
+    /// </summary>
+    private bool HasRoom() => space.MayCompact(log.Shape.PageBytes)
+        && !(space.IsScarce && sealer.IsBehind && log.Device.Files.IsCompressedAt(log.BeginAddress));
 
     private void Compact(in StoreCounters counters)
     {
         for (int step = 0; step < StepsPerWriteMax && _compactionOwed >= _compactor.StepBytes; step++)
         {
-            if (!_compactor.Exceeds(WritingFactor, counters))
+            if (!_compactor.Exceeds(WritingFactor, counters) || !HasRoom())
             {
                 _compactionOwed = 0;
                 return;

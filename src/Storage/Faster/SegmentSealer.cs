@@ -2,6 +2,7 @@ using System.Buffers;
 using ShardStore.Storage.Background;
 using ShardStore.Storage.Files;
 using ShardStore.Storage.Segments;
+using ShardStore.Storage.Space;
 
 namespace ShardStore.Storage.Faster;
 
@@ -9,7 +10,7 @@ namespace ShardStore.Storage.Faster;
 /// writes its <see cref="SegmentHints"/>. The addresses stay the same. A crash or a failure at any step leaves a
 /// complete form of the segment, and the hints come last, so a segment without them is sealed again.</summary>
 internal sealed class SegmentSealer(
-    ShardLog log, Action<StorageCorruptException> onCorruption, Action<string, Exception>? onFailure)
+    ShardLog log, StoreSpace space, Action<StorageCorruptException> onCorruption, Action<string, Exception>? onFailure)
 {
     /// <summary>A segment in memory waits for one to two of these periods, because a log that is overwritten quickly
     /// is compacted before compressing it would pay. A failure is also retried after one.</summary>
@@ -29,6 +30,9 @@ internal sealed class SegmentSealer(
     private volatile bool _isFailureReported;
 
     public bool IsRunning => _isRunning;
+
+    /// <summary>More than one segment is ready to be sealed.</summary>
+    public bool IsBehind => _isRunning && _end - Next > 1;
 
     /// <summary>The segments below this one are in their final form.</summary>
     public int Done => _done;
@@ -55,7 +59,13 @@ internal sealed class SegmentSealer(
         // A log that is mostly dead records is small or about to be compacted, so its part in memory can wait.
         bool isMostlyLive = log.TailAddress - log.BeginAddress < 2 * liveBytes;
         long coldEnd = Math.Max(isMostlyLive ? _tailAtPeriod.Previous : 0, log.HeadAddress);
-        _end = (int)Math.Min(checkpointEnd, coldEnd / _segmentBytes);
+        SealBelow(space.IsScarce ? checkpointEnd : (int)Math.Min(checkpointEnd, coldEnd / _segmentBytes));
+    }
+
+    /// <summary>Called by the log's owner, with a segment up to the one in which the newest checkpoint ends.</summary>
+    public void SealBelow(int end)
+    {
+        _end = end;
         if (!_isRunning)
             QueueNext();
     }
@@ -139,6 +149,9 @@ internal sealed class SegmentSealer(
 
     private IEnumerable<long> Compress(int segment, Memory<byte> page)
     {
+        using DiskClaim? claim = space.Account is { } account ? new(account) : null;
+        if (claim?.TryCover(_segmentBytes, DiskUse.Checkpoint) == false)
+            throw new IOException($"the disk has no room for a compressed copy of {Files.PathOf(segment)}");
         using TemporaryFile file = new(Files, SegmentNames.Temporary(log.Directory, segment));
         foreach (long address in PagesOf(segment))
         {

@@ -40,6 +40,10 @@ public sealed class AppendLog : IDisposable
     /// <summary>Further commits would free disk space, because each of them also does some cleaning.</summary>
     public bool CanShrink => _canShrink;
 
+    /// <summary>While this is set, the log makes small segments and keeps no dead ones as slack. Only the committing
+    /// thread sets it.</summary>
+    public bool IsSpaceScarce { get => _writer.IsSpaceScarce; set => _writer.IsSpaceScarce = value; }
+
     public LogCounters Counters { get; } = new();
 
     /// <summary>The memory that records where the entries are.</summary>

@@ -19,6 +19,9 @@ public sealed record AppendLogOptions
     /// for its records. 0 = drawn at random; a simulation gives its own.</summary>
     public ulong Salt { get; init; }
 
+    /// <summary>The size of a segment on a nearly full disk.</summary>
+    internal int SmallSegmentBytes => Math.Max(4096, SegmentBytes / 8);
+
     internal void Validate()
     {
         Require(SegmentBytes is >= 4096 and <= 1 << 30, nameof(SegmentBytes), SegmentBytes, "4096 to 1073741824");

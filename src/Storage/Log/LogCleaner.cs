@@ -22,6 +22,8 @@ internal sealed class LogCleaner(LogIndex index, AppendLogOptions options, ulong
     /// </summary>
     public ulong EmptyThrough { get; set; }
 
+    public bool IsSpaceScarce { get; set; }
+
     /// <summary>Last position of a stream that cannot be read any more and is not copied; 0 = none.</summary>
     public required Func<ulong, ulong> GivenUp { get; init; }
 
@@ -77,7 +79,10 @@ internal sealed class LogCleaner(LogIndex index, AppendLogOptions options, ulong
             live += segment.LiveBytes;
             disk += segment.Capacity;
         }
-        return disk > 2 * live + (long)SlackSegments * options.SegmentBytes;
+        // The unused part of a large active segment cannot be freed, so it is no reason to move records.
+        return IsSpaceScarce
+            ? disk - segments[^1].Capacity > 2 * live + options.SmallSegmentBytes
+            : disk > 2 * live + (long)SlackSegments * options.SegmentBytes;
     }
 
     private long CollectBaseAndState(LogStream stream, List<LogOperation> into)

@@ -213,14 +213,16 @@ internal sealed class LogRecovery(IFileSystem files, string directory, AppendLog
     private void CutTail(LogSegment segment)
     {
         var isClean = FirstNonZero(new LogSegmentWindow(segment.File), segment.Tail) < 0;
-        if (isClean && segment.Capacity >= options.SegmentBytes)
+        // A small segment was made on a nearly full disk, where a large one would take the room of compaction.
+        var bytes = segment.Capacity == options.SmallSegmentBytes ? options.SmallSegmentBytes : options.SegmentBytes;
+        if (isClean && segment.Capacity >= bytes)
             return;
         segment.File.SetLength(segment.Tail);
         segment.Capacity = segment.Tail;
         try
         {
-            segment.File.Preallocate(Math.Max(options.SegmentBytes, segment.Tail));
-            segment.Capacity = Math.Max(options.SegmentBytes, segment.Tail);
+            segment.File.Preallocate(Math.Max(bytes, segment.Tail));
+            segment.Capacity = Math.Max(bytes, segment.Tail);
         }
         catch (IOException)
         {

@@ -35,13 +35,13 @@ internal sealed class LogSegments(IFileSystem files, string directory, int segme
 
     /// <summary>Makes sure that a batch fits into the active segment. Throws <see cref="LogSpaceException"/> when
     /// there is no room for another one; then nothing has changed.</summary>
-    public void EnsureRoom(int frameBytes, bool withEntries, ulong sequence)
+    public void EnsureRoom(int frameBytes, bool withEntries, ulong sequence, int newSegmentBytes)
     {
         if (HasRoom(frameBytes, withEntries))
             return;
         var number = All.Count == 0 ? 1 : Active.Number + 1;
         var wanted = LogFormat.SegmentHeaderBytes + (long)frameBytes + ReserveBytes;
-        Add(Create(number, sequence, checked((int)Math.Max(segmentBytes, wanted))));
+        Add(Create(number, sequence, checked((int)Math.Max(newSegmentBytes, wanted))));
     }
 
     /// <summary>Deletes segments without live records from the old end, each durably before the next: a gap in the

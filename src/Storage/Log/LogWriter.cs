@@ -15,19 +15,21 @@ internal sealed class LogWriter
     private readonly LogBatchCheck _check;
     private readonly LogFrame _frame;
     private readonly List<LogOperation> _operations = [];
-    private readonly long _cleanBytesMax;
+    private readonly AppendLogOptions _options;
     private ulong _sequence;
 
     public LogWriter(LogState state, LogEntryReader reader, AppendLogOptions options, ulong nextSequence)
     {
         (_gate, _index, _segments, _evacuation) = (state.Gate, state.Index, state.Segments, state.Evacuation);
-        (_cleanBytesMax, _sequence) = (options.CleanBytesMax, nextSequence);
+        (_options, _sequence) = (options, nextSequence);
         _cleaner = new LogCleaner(_index, options, state.Salt) { GivenUp = GivenUp, OnDamage = reader.GiveUp };
         _check = new LogBatchCheck(_index);
         _frame = new LogFrame(state.Salt);
     }
 
     public int FrameBytes => _frame.Length;
+
+    public bool IsSpaceScarce { get => _cleaner.IsSpaceScarce; set => _cleaner.IsSpaceScarce = value; }
 
     public bool CanShrink => _cleaner.HasWork(_segments.All);
 
@@ -39,7 +41,7 @@ internal sealed class LogWriter
         SkipDamage();
         _operations.Clear();
         var copiedBytes = _cleaner.Collect(
-            _segments.All, _cleanBytesMax + (2 * batch.Bytes), _operations);
+            _segments.All, _options.CleanBytesMax + (2 * batch.Bytes), _operations);
         Encode(batch, copiedBytes);
         if (copiedBytes > 0 && !batch.HasEntries && !_segments.HasRoom(_frame.Length, withEntries: true))
         {
@@ -48,7 +50,8 @@ internal sealed class LogWriter
             copiedBytes = 0;
             Encode(batch, copiedBytes);
         }
-        _segments.EnsureRoom(_frame.Length, batch.HasEntries || copiedBytes > 0, _sequence);
+        var segmentBytes = IsSpaceScarce ? _options.SmallSegmentBytes : _options.SegmentBytes;
+        _segments.EnsureRoom(_frame.Length, batch.HasEntries || copiedBytes > 0, _sequence, segmentBytes);
         return copiedBytes;
     }
 

@@ -5,6 +5,7 @@ using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Storage;
 using ShardStore.Storage.Files;
 using ShardStore.Storage.Log;
+using ShardStore.Storage.Space;
 using Xunit;
 
 namespace ShardStore.Node.Tests.Hosting;
@@ -117,7 +118,7 @@ public sealed class LogCommitterThreadTests : IDisposable
         public ManualResetEventSlim Measured { get; } = new();
         public bool IsLow => false;
         public string Refusal => "full";
-        public bool HasRoomFor(long bytes) => true;
+        public bool HasRoomFor(long bytes, DiskUse use) => true;
         public void Refresh() => Measured.Set();
     }
 }

@@ -3,6 +3,7 @@ using DotNext.Net.Cluster.Consensus.Raft;
 using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
 using ShardStore.Node.Control.Consensus;
 using ShardStore.Node.Shards.Replication;
+using ShardStore.Storage.Space;
 
 namespace ShardStore.Node.Tests.Ordering;
 
@@ -154,7 +155,7 @@ public sealed class OrderLogTests : IAsyncLifetime, IOrderedState
         public bool IsLow => EntryBytesMax == 0;
         public string Refusal => "full";
 
-        public bool HasRoomFor(long bytes) => bytes <= EntryBytesMax;
+        public bool HasRoomFor(long bytes, DiskUse use) => bytes <= EntryBytesMax;
 
         public void Refresh()
         {

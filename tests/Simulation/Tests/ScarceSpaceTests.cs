@@ -1,6 +1,7 @@
 using ShardStore.Engine;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Simulation.Clients;
+using ShardStore.Storage.Space;
 using Xunit;
 
 namespace ShardStore.Simulation.Tests;
@@ -79,7 +80,7 @@ public sealed class ScarceSpaceTests
         public long SpareBytes => Math.Max(0, FreeBytes - ReserveBytes);
         public long EntryBytesMax => long.MaxValue;
         public string Refusal => "full";
-        public bool HasRoomFor(long bytes) => FreeBytes >= bytes;
+        public bool HasRoomFor(long bytes, DiskUse use) => FreeBytes >= bytes;
 
         public void Refresh()
         {

@@ -13,7 +13,11 @@ namespace ShardStore.Node.Control.Migration;
 public sealed class MigrationDriver(
     ReplicaHost host, MetaGroup meta, QuestionExchange questions, MigrationTiming pace, long id)
 {
+    private const long RoomPeriodMicros = 2_000_000;
+
     private readonly long _beganMicros = host.NowMicros;
+    private long _roomAskedMicros = host.NowMicros;
+    private bool _lacksRoom;
     private bool _waiting;
     private long _nextLookMicros;
     private long _progressMicros = host.NowMicros;
@@ -103,6 +107,8 @@ public sealed class MigrationDriver(
             case MigrationStage.Seeding when status.Learners.Contains(to) || status.Voters.Contains(to):
                 if (peer is { Replicating: true, Match: > 0 })
                     Advance(MigrationStage.CatchingUp);
+                else
+                    AskForRoom();
                 break;
             case MigrationStage.Seeding:
                 Ask(LeaderNode, ShardQuestions.ChangeMembers, new(Migration.Shard, AddLearner: to), _ => { });
@@ -121,6 +127,18 @@ public sealed class MigrationDriver(
                 Take(steps.RollBack(), status);
                 break;
         }
+    }
+
+    /// <summary>Only the destination knows why it refuses a checkpoint. The migration does not wait for the answer.
+    /// </summary>
+    private void AskForRoom()
+    {
+        if (host.NowMicros - _roomAskedMicros < RoomPeriodMicros)
+            return;
+        _roomAskedMicros = host.NowMicros;
+        questions.Ask(
+            Migration.To, ShardQuestions.Copy, Migration.Shard,
+            reply => _lacksRoom = reply.Value is { LacksDiskSpace: true });
     }
 
     private void ShiftReads(ShardStatus status)
@@ -335,6 +353,8 @@ public sealed class MigrationDriver(
     {
         if (Migration.Stage is MigrationStage.RollingBack or MigrationStage.Retiring || _hasNewVoters)
             return null;
+        if (_lacksRoom && Migration.Stage == MigrationStage.Seeding)
+            return $"{NameOf(Migration.To)} does not have enough free disk space for the shard";
         if (_catchUp is { IsOutpaced: true } copy)
         {
             return $"the copy cannot catch up: {copy.DescribeRates()}, limited by {copy.DescribeLimit()}; "

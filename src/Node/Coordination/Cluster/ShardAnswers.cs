@@ -106,7 +106,8 @@ internal sealed class ShardAnswers(ReplicaHosts hosts, MetaGroup meta, QuestionE
             IsOpen = !group.IsClosed,
             NeedsRepair = !isSound,
             IsDurable = isSound && !group.IsClosed && group.Checkpoints.Checkpointed.Value > 0,
-            LacksDiskSpace = host.Space.IsLow || group.CopyIn is { LacksDiskSpace: true },
+            LacksDiskSpace = host.Space.IsLow || group.CopyIn is { LacksDiskSpace: true }
+                || host.Snapshots.Room.Lacks(group),
             Bytes = group.Machine.Store.LiveBytes,
         };
         // A restart finds the checkpoint only if the log names its directory.

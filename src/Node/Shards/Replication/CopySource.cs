@@ -1,6 +1,7 @@
 using ShardStore.Engine;
 using ShardStore.Storage;
 using ShardStore.Storage.Background;
+using ShardStore.Storage.Space;
 
 namespace ShardStore.Node.Shards.Replication;
 
@@ -14,6 +15,9 @@ internal sealed class CopySource : IRecordMirror
     private const long SliceMicros = 4_000;
     private const int StepKeysMax = 128;
 
+    /// <summary>What a key takes on disk beside its name and value.</summary>
+    private const int KeyOverheadBytes = 48;
+
     /// <summary>How long a scan waits for the other children, which would otherwise need a second one.</summary>
     private const long GatherMicrosMax = 1_000_000;
 
@@ -24,6 +28,10 @@ internal sealed class CopySource : IRecordMirror
     private readonly ReplicaGroup _group;
     private readonly ShardStateMachine _machine;
     private readonly List<Feed> _feeds = [];
+
+    /// <summary>The space for what has not been sent yet. The children's stores claim what they have received.
+    /// </summary>
+    private readonly DiskClaim _claim;
     private CopyScan? _scan;
     private bool _isTickQueued;
     private long _subscribedMicros;
@@ -33,9 +41,9 @@ internal sealed class CopySource : IRecordMirror
     /// <summary>The bytes that have been written since the copy began, less those that have been scanned.</summary>
     private long _lagBytes;
 
-    private CopySource(ReplicaHost host, ReplicaGroup group)
+    private CopySource(ReplicaHost host, ReplicaGroup group, DiskClaim claim)
     {
-        (_host, _group, _machine) = (host, group, group.Shard!.Commands);
+        (_host, _group, _machine, _claim) = (host, group, group.Shard!.Commands, claim);
         _machine.Mirror = this;
     }
 
@@ -85,7 +93,11 @@ internal sealed class CopySource : IRecordMirror
     /// use gets only one in each tick.</summary>
     public void Continue() => Continue(mayScan: IsUrgent || _host.NowMicros - _usedMicros > QuietMicros);
 
-    public void CloseAll() => _feeds.ForEach(static feed => feed.Stream.Close());
+    public void CloseAll()
+    {
+        _feeds.ForEach(static feed => feed.Stream.Close());
+        _claim.Dispose();
+    }
 
     void IRecordMirror.Put(
         KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
@@ -106,15 +118,23 @@ internal sealed class CopySource : IRecordMirror
     private static void Subscribe(ReplicaHost host, ReplicaGroup group, CopyStream stream)
     {
         group.CopyOut?.Continue(mayScan: false);
-        var store = group.Machine.Store;
-        // The children take as much room as the parent, and a checkpoint needs that much again to start.
-        var lacksRoom = stream.MayBeRefused && !host.Space.HasRoomFor(2 * store.LiveBytes);
-        if (lacksRoom)
-            host.Tell(stream.Target.Host, stream.Target.NoteNoRoom);
-        if (lacksRoom || group.Stopped || group.IsClosed || !host.Damage.IsSound(group))
+        if (group.Stopped || group.IsClosed || !host.Damage.IsSound(group))
             stream.Close();
+        else if ((group.CopyOut ??= TryCreate(host, group, stream.MayBeRefused)) is { } source)
+            source.Add(stream);
         else
-            (group.CopyOut ??= new CopySource(host, group)).Add(stream);
+        {
+            host.Tell(stream.Target.Host, stream.Target.NoteNoRoom);
+            stream.Close();
+        }
+    }
+
+    /// <summary>Reserves the space of all children, which are not compressed before they open.</summary>
+    private static CopySource? TryCreate(ReplicaHost host, ReplicaGroup group, bool mayBeRefused)
+    {
+        var (store, claim) = (group.Machine.Store, new DiskClaim(host.Space));
+        return claim.TryCover(store.LiveBytes + (store.KeyCount * KeyOverheadBytes), DiskUse.Copy) || !mayBeRefused
+            ? new CopySource(host, group, claim) : null;
     }
 
     private void Add(CopyStream stream)
@@ -190,7 +210,11 @@ internal sealed class CopySource : IRecordMirror
         return _feeds.Count > 0;
     }
 
-    private void Detach() => (_machine.Mirror, _group.CopyOut) = (null, null);
+    private void Detach()
+    {
+        (_machine.Mirror, _group.CopyOut) = (null, null);
+        _claim.Dispose();
+    }
 
     private void ScanSlice(CopyScan scan)
     {
@@ -220,6 +244,7 @@ internal sealed class CopySource : IRecordMirror
     {
         (feed.IsSending, feed.WasScanned) = (true, feed.Copy.IsScanned);
         var (stream, batch, isScanned) = (feed.Stream, feed.Copy.Take(), feed.WasScanned);
+        _claim.OnWritten(_feeds.TrueForAll(static each => each.WasScanned) ? _claim.Bytes : batch.Bytes);
         if (batch.Bytes > BacklogBytesMax)
             _host.MarkDirty(_group);
         var target = stream.Target;

@@ -1,5 +1,6 @@
 using ShardStore.Raft;
 using ShardStore.Storage;
+using ShardStore.Storage.Space;
 
 namespace ShardStore.Node.Shards.Replication;
 
@@ -181,9 +182,14 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
 
     private long IdleMicros => host.Options.IdleMs * 1000L;
 
-    // A checkpoint that runs out of space in the middle ends the store, and with it the node.
-    internal bool HasRoom => host.Space.HasRoomFor(
-        (2 * (group.Machine.Store.Maintenance?.UncheckpointedBytes ?? _bytesSince)) + LowSpaceBytes);
+    /// <summary>A checkpoint that runs out of space in the middle ends the store, and with it the node. Stores claim
+    /// the space for their pages as they write them. If something else has taken that space, a checkpoint that fits
+    /// twice still runs, because it may free enough for the others.</summary>
+    internal bool HasRoom => host.Space.HasRoomFor(ManifestBytes, DiskUse.Checkpoint) || host.Space.FreeBytes
+        >= 2 * ((group.Machine.Store.Maintenance?.UnwrittenBytes ?? _bytesSince) + ManifestBytes + LowSpaceBytes);
+
+    /// <summary>A generous estimate. A manifest has a checksum for each page.</summary>
+    private long ManifestBytes => LowSpaceBytes + (group.Machine.Store.LiveBytes >> 14);
 
     /// <summary>What the node's groups have yet to write could reach into the reserve. If they waited for that, their
     /// checkpoints might no longer fit, and then nothing would free the log.</summary>

@@ -1,12 +1,17 @@
+using ShardStore.Storage.Space;
+
 namespace ShardStore.Node.Shards.Replication;
 
 /// <summary>How full the disk of the data directory is. Some of it is kept back: for the log's votes, terms and
 /// compaction, for checkpoints, which free the log behind them, and for entries that are already on their way.
 /// </summary>
-public interface IDiskSpace
+public interface IDiskSpace : IDiskAccount
 {
     /// <summary>Less is free than the reserve: new writes are refused, everything else goes on.</summary>
     bool IsLow { get; }
+
+    /// <summary>The last measurement, without regard to what writers have claimed.</summary>
+    long FreeBytes => long.MaxValue;
 
     /// <summary>What can be written before new writes are refused.</summary>
     long SpareBytes => IsLow ? 0 : long.MaxValue;
@@ -20,9 +25,6 @@ public interface IDiskSpace
 
     /// <summary>What a client is told whose write is refused.</summary>
     string Refusal { get; }
-
-    /// <summary>True when that much can be written and entries of any size still go on.</summary>
-    bool HasRoomFor(long bytes);
 }
 
 /// <summary>A disk that never fills: where stores and logs are in memory.</summary>
@@ -38,7 +40,7 @@ public sealed class AmpleSpace : IDiskSpace
     public long EntryBytesMax => long.MaxValue;
     public string Refusal => "";
 
-    public bool HasRoomFor(long bytes) => true;
+    public bool HasRoomFor(long bytes, DiskUse use = DiskUse.Log) => true;
 
     public void Refresh()
     {

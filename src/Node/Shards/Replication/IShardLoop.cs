@@ -34,6 +34,8 @@ public interface IShardLoop : IRequestLoop
 
     MemoryLimit Memory { get; }
 
+    IDiskSpace Space { get; }
+
     Mailbox Mailbox { get; }
 
     void MarkDirty(ReplicaGroup group);

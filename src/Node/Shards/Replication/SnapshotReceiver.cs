@@ -2,6 +2,7 @@ using ShardStore.Raft;
 using ShardStore.Storage;
 using ShardStore.Storage.Background;
 using ShardStore.Storage.Log;
+using ShardStore.Storage.Space;
 
 namespace ShardStore.Node.Shards.Replication;
 
@@ -26,6 +27,9 @@ public sealed class SnapshotReceiver
     private readonly Queue<ArrivedChunk> _chunks = new();
     private readonly List<ArrivedChunk> _writing = [];
     private readonly BackgroundRunner _runner;
+    private readonly DiskClaim _claim;
+    private (int Chunks, long DiskBytes) _arrived;
+    private long _writingBytes;
     private ISnapshotReceiver? _files;
     private int? _nextChunk;
     private long _verifiedBytes;
@@ -38,8 +42,9 @@ public sealed class SnapshotReceiver
     private bool _cleaned;
     private long _heardMicros;
 
-    public SnapshotReceiver(ReplicaHost host, ReplicaGroup group, int fromNode, SnapshotOffer offer)
+    public SnapshotReceiver(ReplicaHost host, ReplicaGroup group, int fromNode, SnapshotOffer offer, DiskClaim claim)
     {
+        _claim = claim;
         _host = host;
         _group = group;
         _fromNode = fromNode;
@@ -121,9 +126,23 @@ public sealed class SnapshotReceiver
             else
                 chunk.Message.Dispose();
         }
-        if (_writing.Count > 0)
+        if (_writing.Count == 0)
+            return;
+        _writingBytes = _writing.Sum(chunk => (long)_files.DiskBytesOf(chunk.Bytes.Span));
+        _arrived = (_arrived.Chunks + _writing.Count, _arrived.DiskBytes + _writingBytes);
+        if (HasRoom())
+        {
             Run(WriteChunks, OnWritten);
+            return;
+        }
+        _host.Snapshots.Room.OnExhausted(_group, _offer, _arrived.Chunks, _arrived.DiskBytes);
+        End(installed: false);
     }
+
+    /// <summary>Other programs do not respect a claim, so the room of compaction is checked even for claimed bytes.
+    /// </summary>
+    private bool HasRoom() => _claim.TryCover(_writingBytes, CopyRoom.UseOf(_group, _offer))
+        && _host.Space.HasRoomFor(0, DiskUse.Compaction);
 
     private void WriteChunks()
     {
@@ -138,6 +157,7 @@ public sealed class SnapshotReceiver
     private void OnWritten()
     {
         _nextChunk = _files?.NextChunk ?? _offer.ChunkCount;
+        _claim.OnWritten(_nextChunk == _offer.ChunkCount ? _claim.Bytes : _writingBytes);
         Acknowledge();
         if (_nextChunk == _offer.ChunkCount)
             Run(CompleteAndOpen, CheckPart);
@@ -278,6 +298,7 @@ public sealed class SnapshotReceiver
         if (_cleaned)
             return;
         _cleaned = true;
+        _claim.Dispose();
         var files = _files;
         var unused = _opened;
         (_files, _opened) = (null, null);

@@ -67,6 +67,8 @@ public sealed class SnapshotTraffic(ReplicaHost host)
 
     internal CopyDirectories Directories { get; } = new(host);
 
+    internal CopyRoom Room { get; } = new(host);
+
     /// <summary>Each second: how clients are answered by the nodes of the cluster.</summary>
     public void Observe(IReadOnlyCollection<NodeLatency> nodes)
     {
@@ -223,6 +225,7 @@ public sealed class SnapshotTraffic(ReplicaHost host)
     public void Tick(long nowMicros)
     {
         Directories.Tick();
+        Room.Tick();
         foreach (var copy in _delegated.Values.ToArray())
             Supervise(copy);
         foreach (var sender in _sending.Values.ToArray())
@@ -300,11 +303,15 @@ public sealed class SnapshotTraffic(ReplicaHost host)
         }
         // The answer to a complete transfer may have been lost with its connection.
         if (group.Raft.AppliedIndex.Value >= offer!.State.AppliedIndex && host.Damage.IsSound(group))
-            host.Transport.SendBulk(
-                fromNode, SnapshotMessages.Channel, SnapshotMessages.Done(key, SnapshotOutcome.Installed));
+            SendDone(fromNode, key, SnapshotOutcome.Installed);
+        else if (Room.TryReserve(group, offer) is { } claim)
+            _receiving[key.Group] = new SnapshotReceiver(host, group, fromNode, offer, claim);
         else
-            _receiving[key.Group] = new SnapshotReceiver(host, group, fromNode, offer);
+            SendDone(fromNode, key, SnapshotOutcome.Failed);
     }
+
+    private void SendDone(int node, SnapshotKey key, SnapshotOutcome outcome) =>
+        host.Transport.SendBulk(node, SnapshotMessages.Channel, SnapshotMessages.Done(key, outcome));
 }
 
 /// <summary>Size of a copy, and what went over the wire for it: less where it was compressed, more where it was sent

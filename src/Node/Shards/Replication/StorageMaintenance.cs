@@ -2,6 +2,7 @@ using System.Runtime.ExceptionServices;
 using ShardStore.Engine;
 using ShardStore.Storage;
 using ShardStore.Storage.Background;
+using ShardStore.Storage.Space;
 
 namespace ShardStore.Node.Shards.Replication;
 
@@ -31,6 +32,7 @@ internal sealed class StorageMaintenance(ReplicaHost host)
         for (var i = 0; i < host.TickedGroups.Count; i++)
         {
             var group = host.TickedGroups[i];
+            group.Machine.Store.Maintenance?.UseAccount(host.Space);
             // The second copy during a split or merge must not count against maxmemory.
             var liveBytes = group.Shard?.Commands.Abandoned.OtherBytes ?? group.Machine.Store.LiveBytes;
             Count(group, group.IsServing ? liveBytes : 0, group.Checkpoints.PendingBytes);
@@ -78,8 +80,7 @@ internal sealed class StorageMaintenance(ReplicaHost host)
         }
         if (chosen is null)
             _nextLookMicros = nowMicros + host.Options.InspectionMicros;
-        // Compaction writes before it frees anything.
-        else if (host.Space.HasRoomFor(2 * chosen.Checkpoints.PendingBytes) && TryAdmit(chosen))
+        else if (TryAdmit(chosen))
             RunSlice(chosen, chosen.Machine.Store.Maintenance!);
     }
 
@@ -137,14 +138,16 @@ internal sealed class StorageMaintenance(ReplicaHost host)
         }, (work, done) => host.Background.RunNow(WorkPriority.Upkeep, work, done));
     }
 
-    /// <summary>The log is cleaned as a side effect of commits, so an idle node makes some. On a nearly full disk, they
-    /// would use up the space that is reserved for votes.</summary>
+    /// <summary>The log is cleaned as a side effect of commits, so an idle node makes some. On a full disk, they would
+    /// use up the space that is reserved for votes.</summary>
     private void CleanLog(long nowMicros)
     {
         _nextCleaningMicros = nowMicros + CleaningMicros;
         var isQuiet = host.Pump.CommittedBatches - _batchesSeen <= 1 && host.Pump.BusyMicros(nowMicros) == 0;
         _batchesSeen = host.Pump.CommittedBatches;
-        if (isQuiet && host.Log.CanShrink && !host.Space.IsLow && host.Groups is [var first, ..])
+        // The log learns that space is scarce only with a commit.
+        var mayShrink = host.Log.CanShrink || (host.Space.IsScarce && !host.Log.IsSpaceScarce);
+        if (isQuiet && mayShrink && host.Space.HasRoomFor(0, DiskUse.Compaction) && host.Groups is [var first, ..])
             first.RewriteState();
     }
 }

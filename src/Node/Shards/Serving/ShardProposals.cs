@@ -41,6 +41,8 @@ internal sealed class ShardProposals
         var path = _group.Raft.Term.Value;
         if (!queue.CanStart(path))
             return WaitReason.Predecessors;
+        if (!DeletionAdmission.TryAdmit(_loop, request))
+            return WaitForDiskSpace(queue, request);
         if (request.Script is not null)
             _scripts ??= new ShardScripts(_loop, _group, _requests, this);
         if (!HasOpenScripts && _scripts?.Admit(queue, request) is { } reason and not WaitReason.None)
@@ -108,5 +110,15 @@ internal sealed class ShardProposals
         if (!isAccepted)
             batch.OnLost();
         return index;
+    }
+
+    private WaitReason WaitForDiskSpace(ShardQueue queue, ClientRequest request)
+    {
+        if (!DeletionAdmission.IsOverdue(_loop, request))
+            return WaitReason.Throttle;
+        if (queue.Started > 0)
+            return WaitReason.Predecessors;
+        request.Fail(DeletionAdmission.Refusal);
+        return WaitReason.None;
     }
 }
