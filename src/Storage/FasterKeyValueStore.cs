@@ -21,10 +21,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
     private readonly StoreBudget _budget;
     private readonly List<ShardLog> _retired = [];
     private readonly StoreSpace _space = new();
-
-    /// <summary>The files that snapshots and scrubs are reading. They survive deletion, but not a punched hole.
-    /// </summary>
-    private readonly List<SegmentFiles> _openFiles = [];
+    private readonly CheckpointReaders _readers = new();
     private ShardLog _log;
     private ShardRecords _records;
     private LogScanner _scanner;
@@ -39,7 +36,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
     // The range of the log when the last checkpoint began, and the size of the logs that were cleared since.
     private (long Begin, long Tail) _checkpointed;
     private long _clearedBytes;
-    private bool _isPunchDue;
+    private bool _isFreeingDue;
 
     internal FasterKeyValueStore(
         string directory, StoreOptions options, StoreBudget budget, ShardLog log, CheckpointManifest? newest)
@@ -49,7 +46,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         _budget = budget;
         _newest = newest;
         _map = newest?.Map;
-        _isPunchDue = newest is not null;
+        _isFreeingDue = newest is not null;
         StoreCounters counters = newest?.Counters ?? default;
         long[]? databaseBytes = counters.KeyCount == 0 ? new long[Databases.CountMax] : newest?.DatabaseBytes;
         Use(log, new ShardRecords(log, counters, databaseBytes));
@@ -212,12 +209,9 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         long meanBytes = LiveBytes / Math.Max(1, _records.Counters.RecordCount);
         _log.Device.TypicalRecordBytes = (int)Math.Min(meanBytes + LogShape.RecordOverheadBytes, ReadAheadBytesMax);
         _space.Count(_log);
-        PunchIfDue();
-        if (!MaySeal)
-            return;
-        foreach (SegmentFiles files in _openFiles.Where(files => files.Directory == _log.Directory))
-            files.FollowSealing(_sealer.Done);
-        _sealer.Tick(nowMs, _newest!.LastSegment, LogCompactor.CompactedBytes(_records.Counters));
+        FreeIfDue();
+        if (MaySeal)
+            _sealer.Tick(nowMs, _newest!.LastSegment, LogCompactor.CompactedBytes(_records.Counters));
     }
 
     public bool HasWork(bool isIdle) => MayMaintain && _maintenance.HasWork(_records.Counters, isIdle);
@@ -267,14 +261,14 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         _newest = manifest;
         _space.Count(_log);
         DisposeRetired();
-        StoreFiles.DeleteOutdated(_directory, manifest, _log.Generation);
+        _readers.OnCheckpoint(manifest);
+        _isFreeingDue = true;
+        FreeIfDue();
         if (run.Log != _log)
             return manifest.State;
-        _log.Device.Files.DeleteBelow(manifest.FirstSegment);
+        _log.Device.Files.OnSyncedBelow(manifest.LastSegment);
         _log.Device.Checksums.DropBelow(manifest.FirstByte);
         _maintenance.OnCheckpointed();
-        _isPunchDue = true;
-        PunchIfDue();
         if (_space.IsScarce && MaySeal)
             _sealer.SealBelow(manifest.LastSegment);
         return manifest.State;
@@ -288,7 +282,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         {
             OnCorruption = corruption => _damage = corruption,
         };
-        _openFiles.Add(source.Files);
+        _readers.Add(source.Files);
         return source;
     }
 
@@ -297,7 +291,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         if (_newest is null)
             return null;
         CheckpointScrub scrub = new(_directory, _newest);
-        _openFiles.Add(scrub.Files);
+        _readers.Add(scrub);
         return scrub;
     }
 
@@ -314,6 +308,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         DisposeRetired();
         _log.Dispose();
         _space.Dispose();
+        _readers.OnClosed();
     }
 
     internal KeySpace Stored(KeySpace space) => _map is { } map ? map.Stored(space) : space;
@@ -334,15 +329,22 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         _checkpointed = (log.BeginAddress, log.TailAddress);
     }
 
-    /// <summary>Without this, each store would keep up to a segment of dead bytes.</summary>
-    private void PunchIfDue()
+    /// <summary>Frees what neither the newest checkpoint nor a snapshot needs. A checkpoint in progress may need more,
+    /// and calls this when it ends.</summary>
+    private void FreeIfDue()
     {
-        _openFiles.RemoveAll(static files => files.IsDisposed);
-        if (!_isPunchDue || _openFiles.Count > 0)
+        _isFreeingDue |= _readers.ForgetEnded();
+        _space.AreFilesHeld = _readers.HasSnapshots;
+        if (!_isFreeingDue || _run is not null || _newest is not { } newest)
             return;
-        _isPunchDue = false;
-        if (_newest?.Generation == _log.Generation)
-            _log.Device.Files.PunchBelow(_newest.FirstByte);
+        _isFreeingDue = false;
+        StoreFiles.DeleteOutdated(_directory, newest, _log.Generation, _readers);
+        if (newest.Generation != _log.Generation)
+            return;
+        _log.Device.Files.DeleteBelow(newest.FirstSegment, segment => _readers.Need(_log.Directory, segment));
+        // Without this, each store would keep up to a segment of dead bytes.
+        if (!_readers.HasSnapshots)
+            _log.Device.Files.PunchBelow(newest.FirstByte);
     }
 
     /// <summary>Corruption that maintenance finds must not fail the write that pays for it.</summary>

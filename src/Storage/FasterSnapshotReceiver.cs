@@ -147,7 +147,8 @@ internal sealed class FasterSnapshotReceiver : ISnapshotReceiver
         int unsynced = Math.Max(_manifest.FirstSegment, last - ArrivedSegments.UnsettledMax);
         using SegmentFiles files = new(Generation, _manifest.SegmentBytes, unsynced, last);
         end = EndOfIntactPages(files, Math.Max(_manifest.FirstByte, unsynced * _manifest.SegmentBytes), end);
-        if (files.CompressedAt(end) is not null)
+        using SegmentFiles.OpenFile? compressed = files.CompressedAt(end);
+        if (compressed is not null)
             end -= end % _manifest.SegmentBytes;
         return Math.Clamp(end - _manifest.FirstByte, 0, _manifest.LogBytes);
     }

@@ -6,8 +6,8 @@ using ShardStore.Storage.Segments;
 namespace ShardStore.Storage;
 
 /// <summary>A durable checkpoint as chunks: first its manifest, behind a u32 length, then the log from the page of its
-/// begin to its end. Compressed segments are sent as they are. The files are held open, so the store may delete them
-/// meanwhile.</summary>
+/// begin to its end. Compressed segments are sent as they are. The store keeps the files until it is disposed of.
+/// </summary>
 internal sealed class FasterSnapshotSource : ISnapshotSource
 {
     private readonly CheckpointManifest _manifest;
@@ -51,7 +51,8 @@ internal sealed class FasterSnapshotSource : ISnapshotSource
         {
             int headChunks = ChunksOf(_head.Length);
             long address = _manifest.FirstByte + ((long)(number - headChunks) * ChunkCodec.RawBytesMax);
-            if (number >= headChunks && _files.CompressedAt(address) is { } file)
+            using SegmentFiles.OpenFile? compressed = number < headChunks ? null : _files.CompressedAt(address);
+            if (compressed?.File is { } file)
             {
                 ChunkCodec.WriteStored(number, _snapshot, file, address, into);
                 return ChunkCodec.RawBytesMax;

@@ -187,8 +187,8 @@ public interface IKeyValueStore : IRecordReader, IRecordWriter, IDisposable
     /// there is none yet.</summary>
     ISnapshotSource? OpenSnapshot();
 
-    /// <summary>Opens the newest durable checkpoint for reading it again, as <see cref="OpenSnapshot"/> does.
-    /// </summary>
+    /// <summary>Opens the newest durable checkpoint for reading it again. Unlike a snapshot, a scrub keeps no
+    /// files, and skips what has been freed meanwhile.</summary>
     IScrub? OpenScrub();
 
     /// <summary>Damage that this store met by itself where it could go on without the damaged bytes; null when none.

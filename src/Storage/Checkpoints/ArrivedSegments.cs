@@ -119,6 +119,6 @@ internal sealed class ArrivedSegments : IDisposable
         using SegmentFile file = SegmentFile.TryOpen(_directory, segment, _manifest.SegmentBytes, FileAccess.ReadWrite)
             ?? throw new FileNotFoundException($"{SegmentNames.Raw(_directory, segment)}: was not received");
         if (_syncs)
-            LibC.SyncFileInPieces(file.Handle, file.Path);
+            LibC.SyncFileInPieces(file.Handle.Pin(), file.Path);
     }
 }

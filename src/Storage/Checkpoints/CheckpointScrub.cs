@@ -3,10 +3,10 @@ using ShardStore.Storage.Files;
 
 namespace ShardStore.Storage.Checkpoints;
 
-/// <summary>Reads a durable checkpoint again: its manifest, then every log page. All files are opened when it is made,
-/// by the store's own thread, so that the store may delete them meanwhile. The system is asked to forget what it has
-/// cached before each piece is read: else the bytes compared would be those in memory, and what lies below them on the
-/// disk would be seen by nobody until the next start.</summary>
+/// <summary>Reads a durable checkpoint again: its manifest, then every log page that the store still needs, so that a
+/// scrub never keeps disk space from being freed. The system is asked to forget what it has cached before each piece is
+/// read: else the bytes compared would be those in memory, and what lies below them on the disk would be seen by nobody
+/// until the next start.</summary>
 internal sealed class CheckpointScrub : IScrub
 {
     private readonly CheckpointManifest _manifest;
@@ -16,6 +16,9 @@ internal sealed class CheckpointScrub : IScrub
     private byte[] _page = [];
     private int _next;
     private bool _manifestRead;
+
+    /// <summary>The pages before this one may have been freed. Set by the store's owner.</summary>
+    private volatile int _firstNeeded;
 
     public CheckpointScrub(string directory, CheckpointManifest manifest)
     {
@@ -33,15 +36,19 @@ internal sealed class CheckpointScrub : IScrub
         }
     }
 
-    public SegmentFiles Files => _files;
+    public bool IsDisposed => _files.IsDisposed;
+
+    /// <summary>Leaves out the pages that a newer checkpoint does not need, or all of them if it is null.</summary>
+    public void SkipAllBut(CheckpointManifest? newest) => _firstNeeded = newest?.Generation == _manifest.Generation
+        ? (int)Math.Min(newest.FirstPage - _manifest.FirstPage, int.MaxValue) : int.MaxValue;
 
     public int Read(int bytesMax)
     {
         if (!_manifestRead)
             return ReadManifest();
         int read = 0;
-        while (read < bytesMax && _next < _manifest.PageCrcs.Length)
-            read += ReadPage();
+        while (read < bytesMax && (_next = Math.Max(_next, _firstNeeded)) < _manifest.PageCrcs.Length)
+            read += ReadIfNeeded(_next++);
         return read;
     }
 
@@ -83,9 +90,21 @@ internal sealed class CheckpointScrub : IScrub
             : throw new StorageCorruptException(_manifestPath, same, "the manifest's original contents");
     }
 
-    private int ReadPage()
+    private int ReadIfNeeded(int index)
     {
-        int index = _next++;
+        try
+        {
+            return ReadPage(index);
+        }
+        catch (Exception failure) when (failure is StorageCorruptException or IOException && index < _firstNeeded)
+        {
+            // The page was freed during the read.
+            return 0;
+        }
+    }
+
+    private int ReadPage(int index)
+    {
         int length = PageChecks.LengthOf(_manifest, index);
         if (_page.Length < length)
             _page = new byte[length];

@@ -1,18 +1,21 @@
-using System.Collections.Concurrent;
 using ShardStore.Storage.Files;
 using ShardStore.Storage.Segments;
 
 namespace ShardStore.Storage.Checkpoints;
 
-/// <summary>Reads the pages of a checkpoint from its segment files. The files are opened at once and stay readable
-/// after the store has deleted or compressed them. Thread-safe.</summary>
+/// <summary>Reads the pages of a checkpoint from its segment files, of which it keeps two open: the one that is being
+/// read, and the last one. That one must stay in its raw form, since the checkpoint covers only a part of it. The
+/// others are read in whichever form they have by then. Thread-safe.</summary>
 internal sealed class SegmentFiles : IDisposable
 {
     private readonly string _directory;
     private readonly long _segmentBytes;
+    private readonly int _first;
     private readonly int _last;
-    private readonly ConcurrentDictionary<int, SegmentFile> _files = new();
-    private int _followed;
+    private readonly Lock _gate = new();
+    private readonly Dictionary<int, SegmentFile> _kept = [];
+    private (int Segment, SegmentFile File)? _current;
+    private IOException? _lost;
     private volatile bool _isDisposed;
 
     public SegmentFiles(string directory, CheckpointManifest manifest)
@@ -22,30 +25,40 @@ internal sealed class SegmentFiles : IDisposable
 
     public SegmentFiles(string directory, long segmentBytes, int first, int last)
     {
-        (_directory, _segmentBytes, _followed, _last) = (directory, segmentBytes, first, last);
-        for (int segment = first; segment <= last; segment++)
-        {
-            if (SegmentFile.TryOpen(directory, segment, segmentBytes, FileAccess.Read) is { } file)
-                _files[segment] = file;
-        }
+        (_directory, _segmentBytes, _first, _last) = (directory, segmentBytes, first, last);
+        Keep(last);
     }
 
     public string Directory => _directory;
 
     public bool IsDisposed => _isDisposed;
 
-    public string PathAt(long address) =>
-        Find(address)?.Path ?? SegmentNames.Raw(_directory, (int)(address / _segmentBytes));
+    public bool Covers(int segment) => segment >= _first && segment <= _last;
+
+    public string PathAt(long address)
+    {
+        using OpenFile? open = Find(address);
+        return open?.File.Path ?? RawPathAt(address);
+    }
 
     /// <summary>The file that holds an address, or null if it is not a compressed one.</summary>
-    public SegmentFile? CompressedAt(long address) => Find(address) is { IsCompressed: true } ? At(address) : null;
+    public OpenFile? CompressedAt(long address)
+    {
+        OpenFile? open = Find(address);
+        if (open is { File.IsCompressed: true })
+            return open;
+        open?.Dispose();
+        return null;
+    }
 
     /// <summary>Fills the span with bytes of one segment. Missing bytes are corruption.</summary>
     public void Read(long address, Span<byte> into)
     {
-        if (ReadSome(address, into) is var read && read < into.Length)
+        using OpenFile open = Find(address) ?? throw new StorageCorruptException(
+            RawPathAt(address), address % _segmentBytes, "a log segment, but the file is missing");
+        if (open.File.Read(address, into) is var read && read < into.Length)
         {
-            throw new StorageCorruptException(PathAt(address), (address % _segmentBytes) + read,
+            throw new StorageCorruptException(open.File.Path, (address % _segmentBytes) + read,
                 $"{into.Length - read} more bytes, but the file ends");
         }
     }
@@ -53,40 +66,34 @@ internal sealed class SegmentFiles : IDisposable
     /// <inheritdoc cref="SegmentFile.ForgetCached"/>
     public void ForgetCached(long address, int length)
     {
-        try
-        {
-            Find(address)?.ForgetCached(address, length);
-        }
-        catch (ObjectDisposedException) when (!_isDisposed)
-        {
-            At(address).ForgetCached(address, length);
-        }
+        using OpenFile? open = Find(address);
+        open?.File.ForgetCached(address, length);
     }
 
-    /// <summary>Changes to the compressed form of the segments below one, because a raw file that is open still takes
-    /// its space. The last segment stays, since the checkpoint covers only a part of it. Called by the store's owner.
-    /// </summary>
-    public void FollowSealing(int end)
+    /// <summary>Opens all files, so that they stay readable after their directory has been deleted.</summary>
+    public void KeepAll()
     {
-        for (; _followed < Math.Min(end, _last) && !_isDisposed; _followed++)
+        lock (_gate)
         {
-            if (_files.GetValueOrDefault(_followed) is not { IsCompressed: false } raw
-                || !File.Exists(SegmentNames.Compressed(_directory, _followed)))
-                continue;
-            _files[_followed] = SegmentFile.OpenCompressed(
-                SegmentNames.Compressed(_directory, _followed), _followed, _segmentBytes, FileAccess.Read);
-            Reclaimer.Queue(raw.Dispose);
-            // Another thread may have disposed of the others meanwhile.
-            if (_isDisposed)
-                _files[_followed].Dispose();
+            try
+            {
+                for (int segment = _first; segment < _last && !_isDisposed; segment++)
+                    Keep(segment);
+            }
+            catch (IOException failure)
+            {
+                // Reads must fail, but not as if the store were corrupt.
+                _lost = failure;
+                CloseAll();
+            }
         }
     }
 
     public void Dispose()
     {
         _isDisposed = true;
-        foreach (SegmentFile file in _files.Values)
-            file.Dispose();
+        lock (_gate)
+            CloseAll();
     }
 
     /// <summary>For a reader that may outlive the files. Closing the last handle of a deleted file frees its blocks,
@@ -94,28 +101,54 @@ internal sealed class SegmentFiles : IDisposable
     public void DisposeInBackground()
     {
         _isDisposed = true;
-        Reclaimer.Queue([.. _files.Values.Select(static file => (Action)file.Dispose)]);
+        Reclaimer.Queue(Dispose);
     }
 
-    private int ReadSome(long address, Span<byte> into)
+    private string RawPathAt(long address) => SegmentNames.Raw(_directory, (int)(address / _segmentBytes));
+
+    private SegmentFile? TryOpen(int segment) =>
+        Covers(segment) ? SegmentFile.TryOpen(_directory, segment, _segmentBytes, FileAccess.Read) : null;
+
+    private void Keep(int segment)
     {
-        try
+        if (!_kept.ContainsKey(segment) && TryOpen(segment) is { } file)
+            _kept[segment] = file;
+    }
+
+    private void CloseAll()
+    {
+        foreach (SegmentFile file in _kept.Values)
+            file.Dispose();
+        _kept.Clear();
+        _current?.File.Dispose();
+        _current = null;
+    }
+
+    private OpenFile? Find(long address)
+    {
+        int segment = (int)(address / _segmentBytes);
+        lock (_gate)
         {
-            return At(address).Read(address, into);
-        }
-        catch (ObjectDisposedException) when (!_isDisposed)
-        {
-            // The raw form has just been replaced.
-            return At(address).Read(address, into);
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            if (_lost is { } failure)
+                throw new IOException($"{_directory}: the store was closed: {failure.Message}", failure);
+            if (_kept.TryGetValue(segment, out SegmentFile? kept))
+                return new OpenFile(kept, kept.Handle.Use());
+            if (_current?.Segment != segment)
+            {
+                _current?.File.Dispose();
+                _current = null;
+                _current = TryOpen(segment) is { } opened ? (segment, opened) : null;
+            }
+            return _current is var (_, file) ? new OpenFile(file, file.Handle.Use()) : null;
         }
     }
 
-    private SegmentFile? Find(long address) => _files.GetValueOrDefault((int)(address / _segmentBytes));
-
-    private SegmentFile At(long address)
+    /// <summary>Stays open although another thread moves on to the next segment.</summary>
+    public readonly struct OpenFile(SegmentFile file, SegmentHandle.Lease lease) : IDisposable
     {
-        ObjectDisposedException.ThrowIf(_isDisposed, this);
-        return Find(address) ?? throw new StorageCorruptException(
-            PathAt(address), address % _segmentBytes, "a log segment, but the file is missing");
+        public SegmentFile File => file;
+
+        public void Dispose() => lease.Dispose();
     }
 }

@@ -31,7 +31,8 @@ internal static class StoreFiles
 
     /// <summary>Deletes what the newest checkpoint does not need. <paramref name="current"/> is the generation in
     /// use, which may be newer than the manifest's, or null while opening.</summary>
-    public static void DeleteOutdated(string directory, CheckpointManifest? newest, ulong? current)
+    public static void DeleteOutdated(
+        string directory, CheckpointManifest? newest, ulong? current, CheckpointReaders? readers = null)
     {
         string keptManifest = newest is null ? "" : Manifest(directory, newest.Number);
         foreach (string path in Directory.GetFiles(directory))
@@ -50,7 +51,8 @@ internal static class StoreFiles
         foreach (string path in Directory.GetDirectories(directory, GenerationPrefix + "*"))
         {
             ulong generation = NumberIn(path, GenerationPrefix);
-            if (generation != newest?.Generation && (current is null || generation < current))
+            if (generation != newest?.Generation && (current is null || generation < current)
+                && readers?.Need(Generation(directory, generation)) != true)
                 DiskFileSystem.UnlinkAll(path);
         }
     }

@@ -10,6 +10,9 @@ namespace ShardStore.Storage.Faster;
 internal sealed class LogFiles(string directory, long segmentBytes) : IDisposable
 {
     private readonly ConcurrentDictionary<int, SegmentFile> _open = new();
+
+    /// <summary>The segments that have been written, and may not have been synced.</summary>
+    private readonly ConcurrentDictionary<int, SegmentFile> _written = new();
     private readonly Lock _names = new();
     private volatile bool _isDirectoryDirty = true;
     private volatile bool _isDisposed;
@@ -28,7 +31,18 @@ internal sealed class LogFiles(string directory, long segmentBytes) : IDisposabl
     {
         SegmentFile file = Open(segment, creates: true);
         Invariant.Check(!file.IsCompressed, "a sealed segment is never written again");
-        return file.Handle;
+        _written[segment] = file;
+        return file.Handle.Pin();
+    }
+
+    /// <summary>The segments below this one are complete and durable, so they need not stay open.</summary>
+    public void OnSyncedBelow(int end)
+    {
+        foreach (int segment in _written.Keys)
+        {
+            if (segment < end && _written.TryRemove(segment, out SegmentFile? file))
+                file.Handle.Share();
+        }
     }
 
     /// <inheritdoc cref="SegmentFile.Read"/>
@@ -59,11 +73,11 @@ internal sealed class LogFiles(string directory, long segmentBytes) : IDisposabl
         LibC.SyncDirectory(directory);
     }
 
-    public void DeleteBelow(int end)
+    public void DeleteBelow(int end, Func<int, bool> isNeeded)
     {
         foreach (var (segment, path) in SegmentNames.In(directory))
         {
-            if (segment < end)
+            if (segment < end && !isNeeded(segment))
                 Delete(segment, path);
         }
     }
@@ -102,9 +116,10 @@ internal sealed class LogFiles(string directory, long segmentBytes) : IDisposabl
     /// <summary>Deletes one of a segment's files. The next read opens whichever form remains.</summary>
     public void Delete(int segment, string path) => ChangeNames(() =>
     {
-        DiskFileSystem.Unlink(path);
+        // In this order, a reader that has to open the file again never takes it for lost.
         if (_open.TryRemove(segment, out SegmentFile? open))
             open.Dispose();
+        DiskFileSystem.Unlink(path);
     });
 
     public void Dispose()
@@ -124,7 +139,10 @@ internal sealed class LogFiles(string directory, long segmentBytes) : IDisposabl
     private SegmentFile OpenNew(int segment, bool creates) => ChangeNames(() => _open.GetOrAdd(segment, _ =>
     {
         if (SegmentFile.TryOpen(directory, segment, segmentBytes, FileAccess.ReadWrite) is { } existing)
+        {
+            existing.Handle.Share();
             return existing;
+        }
         if (!creates)
             throw new StorageCorruptException(PathOf(segment), 0, "a log segment, but the file is missing");
         _isDirectoryDirty = true;

@@ -21,6 +21,7 @@ internal sealed class LogMaintenance(
     private readonly LogCompactor _compactor = new(log, budget, sizes);
     private readonly IndexGrowth _growth = new(log);
     private long _tailSeen = log.TailAddress;
+    private long _checkpointedBegin = log.BeginAddress;
     private long _compactionOwed;
     private long _indexingOwed;
 
@@ -60,6 +61,7 @@ internal sealed class LogMaintenance(
     /// <summary>Writes that were made during the checkpoint also count as a reason for another pass.</summary>
     public void OnCheckpointed()
     {
+        _checkpointedBegin = log.BeginAddress;
         if (log.TailAddress - _tailSeen > 2 * LogDevice.Sector)
             _passEnd = log.TailAddress;
     }
@@ -71,7 +73,7 @@ internal sealed class LogMaintenance(
 
     /// <summary>Records from a compressed segment take more space than before until they are compressed again.
     /// </summary>
-    private bool HasRoom() => space.MayCompact(log.Shape.PageBytes)
+    private bool HasRoom() => space.MayCompact(log.Shape.PageBytes, log.BeginAddress - _checkpointedBegin)
         && !(space.IsScarce && sealer.IsBehind && log.Device.Files.IsCompressedAt(log.BeginAddress));
 
     private void Compact(in StoreCounters counters)

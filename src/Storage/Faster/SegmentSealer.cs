@@ -34,9 +34,6 @@ internal sealed class SegmentSealer(
     /// <summary>More than one segment is ready to be sealed.</summary>
     public bool IsBehind => _isRunning && _end - Next > 1;
 
-    /// <summary>The segments below this one are in their final form.</summary>
-    public int Done => _done;
-
     private LogFiles Files => log.Device.Files;
 
     /// <summary>The first segment that compaction has not touched.</summary>

@@ -12,6 +12,9 @@ internal static class Reclaimer
     private const int RestMsMax = 20;
     private static readonly BlockingCollection<Action[]> s_queue = Start();
 
+    /// <summary>Nothing waits for its turn, although one item may be in progress.</summary>
+    public static bool IsIdle => s_queue.Count == 0;
+
     /// <summary>The steps take one place in the queue together, and must not throw.</summary>
     public static void Queue(params Action[] steps)
     {

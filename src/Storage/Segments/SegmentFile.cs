@@ -1,10 +1,9 @@
 using System.Buffers;
-using Microsoft.Win32.SafeHandles;
 using ShardStore.Storage.Files;
 
 namespace ShardStore.Storage.Segments;
 
-/// <summary>An open segment of a store's log, which is read by the log's addresses whether it is raw or a sequence of
+/// <summary>A segment of a store's log, which is read by the log's addresses whether it is raw or a sequence of
 /// <see cref="CompressedFrame"/>s. Thread-safe.</summary>
 internal sealed class SegmentFile : IDisposable
 {
@@ -20,11 +19,11 @@ internal sealed class SegmentFile : IDisposable
     private SegmentFile(string path, long start, long bytes, FileMode mode, FileAccess access)
     {
         (Path, _start, _bytes) = (path, start, bytes);
-        Handle = File.OpenHandle(path, mode, access, FileShare.ReadWrite | FileShare.Delete);
+        Handle = new SegmentHandle(path, mode, access);
     }
 
     public string Path { get; }
-    public SafeFileHandle Handle { get; }
+    public SegmentHandle Handle { get; }
     public bool IsCompressed { get; private init; }
 
     private int[] Positions => _positions ??= ReadPositions();
@@ -74,7 +73,8 @@ internal sealed class SegmentFile : IDisposable
     public void ReadAhead(long address, int length)
     {
         long from = IsCompressed ? BlockAt(address)[0] : address - _start;
-        LibC.ReadAhead(Handle, from, IsCompressed ? BlockAt(address + length - 1)[1] - from : length);
+        using SegmentHandle.Lease lease = Handle.Use();
+        LibC.ReadAhead(lease.Handle, from, IsCompressed ? BlockAt(address + length - 1)[1] - from : length);
     }
 
     /// <summary>Returns the verified frame that begins at an address, as it is stored.</summary>
@@ -91,15 +91,16 @@ internal sealed class SegmentFile : IDisposable
     /// not been written back yet stays.</summary>
     public void ForgetCached(long address, int length)
     {
+        using SegmentHandle.Lease lease = Handle.Use();
         if (!IsCompressed)
         {
-            LibC.ForgetCached(Handle, address - _start, length);
+            LibC.ForgetCached(lease.Handle, address - _start, length);
             return;
         }
         var (first, last) = (FrameAt(address), FrameAt(address + length - 1));
         // The kernel keeps a page that is only partly in the range.
         int from = first.Position & -Environment.SystemPageSize;
-        LibC.ForgetCached(Handle, from, last.Position + last.Length + Environment.SystemPageSize - from);
+        LibC.ForgetCached(lease.Handle, from, last.Position + last.Length + Environment.SystemPageSize - from);
     }
 
     public void Dispose() => Handle.Dispose();
@@ -162,11 +163,13 @@ internal sealed class SegmentFile : IDisposable
     /// <summary>A sector that the disk cannot read needs the same repair as one that it reads wrong.</summary>
     private int ReadStored(long position, Span<byte> into)
     {
+        // A failure to open the file is no corruption.
+        using SegmentHandle.Lease lease = Handle.Use();
         int filled = 0;
         try
         {
             while (filled < into.Length
-                && RandomAccess.Read(Handle, into[filled..], position + filled) is var got and > 0)
+                && RandomAccess.Read(lease.Handle, into[filled..], position + filled) is var got and > 0)
                 filled += got;
             return filled;
         }

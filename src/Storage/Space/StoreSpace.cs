@@ -1,4 +1,5 @@
 using ShardStore.Storage.Faster;
+using ShardStore.Storage.Files;
 
 namespace ShardStore.Storage.Space;
 
@@ -8,6 +9,7 @@ internal sealed class StoreSpace : IDisposable
 {
     private const long ClaimedAtOnceBytes = 64 << 10;
     private const long SettledAtOnceBytes = 1 << 20;
+    private const long MovedBytesMax = 8 << 20;
 
     private volatile IDiskAccount? _account;
     private DiskClaim? _claim;
@@ -25,9 +27,13 @@ internal sealed class StoreSpace : IDisposable
 
     public long UnwrittenBytes => _claim?.Bytes ?? 0;
 
-    /// <summary>Compaction writes before it frees anything.</summary>
-    public bool MayCompact(long stepBytes) => _account is not { IsScarce: true } account
-        || (!AreFilesHeld && account.HasRoomFor(stepBytes, DiskUse.Compaction));
+    /// <summary>Compaction writes before it frees anything. It uses the room of deletions only while what it has
+    /// already moved is being given back, or it would stop them and the log for nothing.</summary>
+    /// <param name="stepBytes">What it would write next.</param>
+    /// <param name="movedBytes">What it has passed since the last checkpoint.</param>
+    public bool MayCompact(long stepBytes, long movedBytes) => _account is not { IsScarce: true } account
+        || (!AreFilesHeld && account.HasRoomFor(
+            stepBytes, movedBytes < MovedBytesMax && Reclaimer.IsIdle ? DiskUse.Compaction : DiskUse.Deletion));
 
     /// <summary>Called after each write, so it must be cheap.</summary>
     public void OnWritten(ShardLog log)

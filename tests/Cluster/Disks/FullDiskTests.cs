@@ -1,7 +1,9 @@
+using System.Text;
 using ShardStore.Client;
 using ShardStore.Tests;
 using ShardStore.Tests.Load;
 using ShardStore.Tests.Nodes;
+using ShardStore.Tests.Redis;
 using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Disks;
@@ -68,6 +70,38 @@ public sealed class FullDiskTests(ITestOutputHelper output)
         await Waiting.UntilAsync(
             async () => cluster.Disk.FreeBytes > (2 * ReserveMb) << 20 && (await client.SetAsync("a", "b")).IsDone,
             Patience, () => $"{cluster.Disk.FreeBytes} bytes are free");
+    }
+
+    [RootFact]
+    public async Task A_move_to_a_disk_without_room_fails_with_that_reason_and_leaves_the_reserve()
+    {
+        SmallDisk? disk = null;
+        await using var cluster = await LiveCluster.StartAsync(
+            Shape with { Nodes = 2, Shards = 2, HasStandalonePorts = true },
+            async made => disk = made.Own(await SmallDisk.MountAsync(made.DirOf(1), sizeMb: 270)));
+        using var api = new AdminApi(cluster.AdminPorts);
+        using var client = await RespClient.ConnectAsync(cluster.StandalonePorts[0]);
+        var (tag, shard) = ("a", await api.ShardOfAsync("a"));
+        if (shard.Leader != "n1")
+            (tag, shard) = ("b", await api.ShardOfAsync("b"));
+        var (random, value) = (TestSeed.NewRandom(), new byte[30_000]);
+        for (var key = 0; key < 4_000; key++)
+        {
+            random.NextBytes(value);
+            Assert.Equal("+OK", client.Call("SET"u8.ToArray(), Encoding.ASCII.GetBytes($"{{{tag}}}{key}"), value));
+        }
+
+        var (move, lowestBytes) = (await api.MigrateAsync(shard.Id, "n1", "n2"), long.MaxValue);
+        await Waiting.UntilAsync(
+            async () =>
+            {
+                lowestBytes = Math.Min(lowestBytes, disk!.FreeBytes);
+                return (move = await api.MigrationAsync(move.Id)).Stage is "Failed" or "Done";
+            },
+            4 * Patience, () => $"the move is {move.Stage}");
+
+        Assert.Equal("n2 does not have enough free disk space for the shard", move.Problem);
+        Assert.InRange(lowestBytes, (long)ReserveMb << 20, long.MaxValue);
     }
 
     [RootFact]

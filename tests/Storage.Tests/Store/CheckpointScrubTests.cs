@@ -100,7 +100,34 @@ public sealed class CheckpointScrubTests : IDisposable
             _store.Checkpoint(sequence);
         }
         Assert.False(File.Exists(oldest));
-        Assert.True(ReadAll(scrub) > Keys * 1000);
+        Assert.InRange(ReadAll(scrub), 0, Keys * 1000);
+    }
+
+    [Fact]
+    public async Task A_scrub_does_not_keep_the_files_of_a_cleared_store()
+    {
+        using IScrub scrub = _store.OpenScrub()!;
+        scrub.Read(1);
+        scrub.Read(1);
+        Assert.InRange(Segments.Length, 8, 10);
+        _store.Clear(2);
+        _store.Checkpoint(2);
+
+        Assert.InRange(await OnReclaimerAsync(() => OpenFiles().Count(IsDeletedSegment)), 0, 2);
+        Assert.Equal(0, scrub.Read(int.MaxValue));
+
+        bool IsDeletedSegment(string path) => path.StartsWith(_root.Path, StringComparison.Ordinal)
+            && path.Contains("/log.", StringComparison.Ordinal) && path.EndsWith("(deleted)", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_scrub_still_finds_corruption_in_what_a_newer_checkpoint_needs()
+    {
+        using IScrub scrub = _store.OpenScrub()!;
+        _store.Put(KeySpace.User, "one more"u8, new byte[100], 0, 2);
+        _store.Checkpoint(2);
+        Flip(Segments[1], 1000);
+        Assert.Equal(Segments[1], Assert.Throws<StorageCorruptException>(() => ReadAll(scrub)).File);
     }
 
     [Theory]
@@ -109,12 +136,9 @@ public sealed class CheckpointScrubTests : IDisposable
     public async Task The_last_reader_of_deleted_segments_leaves_closing_them_to_the_reclaimer(bool isScrub)
     {
         IDisposable reader = isScrub ? _store.OpenScrub()! : _store.OpenSnapshot()!;
-        string oldest = Segments[0];
-        for (ulong sequence = 2; sequence < 12 && File.Exists(oldest); sequence++)
-        {
-            Fill(sequence);
-            _store.Checkpoint(sequence);
-        }
+        string last = Segments[^1];
+        _store.Dispose();
+        _engine.Delete(Path.Combine(_root.Path, "a"));
 
         // The reclaimer cannot start on the handles while it runs this.
         Assert.True(await OnReclaimerAsync(() =>
@@ -124,8 +148,8 @@ public sealed class CheckpointScrubTests : IDisposable
         }));
         Assert.False(await OnReclaimerAsync(IsOpen));
 
-        bool IsOpen() => new DirectoryInfo("/proc/self/fd").EnumerateFileSystemInfos()
-            .Any(link => link.LinkTarget == $"{oldest} (deleted)");
+        bool IsOpen() => OpenFiles().Any(path => path.StartsWith(_root.Path, StringComparison.Ordinal)
+            && path.EndsWith($"/{Path.GetFileName(last)} (deleted)", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -193,9 +217,12 @@ public sealed class CheckpointScrubTests : IDisposable
         Assert.Equal(Keys, _store.KeyCount);
     }
 
-    private static Task<bool> OnReclaimerAsync(Func<bool> work)
+    private static IEnumerable<string> OpenFiles() =>
+        new DirectoryInfo("/proc/self/fd").EnumerateFileSystemInfos().Select(link => link.LinkTarget ?? "");
+
+    private static Task<T> OnReclaimerAsync<T>(Func<T> work)
     {
-        Task<bool> task = new(work, TaskCreationOptions.RunContinuationsAsynchronously);
+        Task<T> task = new(work, TaskCreationOptions.RunContinuationsAsynchronously);
         Reclaimer.Queue(task.RunSynchronously);
         return task;
     }

@@ -48,18 +48,21 @@ public sealed class IdleCompactionTests : StoreTestBase
     }
 
     [Fact]
-    public void The_dead_start_of_a_segment_is_kept_while_a_scrub_reads_it()
+    public void The_dead_start_of_a_segment_is_kept_while_a_snapshot_reads_it()
     {
         using IKeyValueStore store = new FasterStoreEngine(Small).Create(PathOf("a"));
         Fill(store, ..500, 4000);
         store.Checkpoint(1);
-        using (IScrub scrub = store.OpenScrub()!)
+        using (ISnapshotSource source = store.OpenSnapshot()!)
         {
             Delete(store, ..490);
             Rest(store);
             store.Checkpoint(1);
-            while (scrub.Read(int.MaxValue) > 0)
+            for (int chunk = 0; chunk < source.ChunkCount; chunk++)
+            {
                 store.Maintenance!.Tick(0);
+                source.ReadChunk(chunk, new System.Buffers.ArrayBufferWriter<byte>());
+            }
         }
         store.Maintenance!.Tick(1000);
         string segment = Directory.GetFiles(PathOf("a"), "log.00000000", SearchOption.AllDirectories).Single();

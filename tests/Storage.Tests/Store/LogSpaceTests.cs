@@ -90,7 +90,7 @@ public sealed class LogSpaceTests : IDisposable
     }
 
     [Fact]
-    public void An_opened_snapshot_is_read_whole_after_its_files_were_given_back()
+    public void An_opened_snapshot_is_read_whole_after_the_store_has_stopped_needing_its_files()
     {
         using IKeyValueStore store = _engine.Create(Path.Combine(_root.Path, "a"));
         byte[] value = new byte[1500];
