@@ -19,7 +19,8 @@ internal sealed class CopyRoom(ReplicaHost host)
     /// that is smaller than the store that it replaces.</summary>
     public static DiskUse UseOf(ReplicaGroup group, SnapshotOffer offer) =>
         offer.TotalBytes < group.Machine.Store.LiveBytes ? DiskUse.Compaction
-        : group.Shard is null || group.Raft.AppliedIndex.Value > 0 ? DiskUse.Deletion : DiskUse.Copy;
+        : group.Shard is null || group.Raft.Configuration.Voters.Contains(group.Raft.Self) ? DiskUse.Deletion
+        : DiskUse.Copy;
 
     /// <summary>Returns null if the copy has to wait.</summary>
     public DiskClaim? TryReserve(ReplicaGroup group, SnapshotOffer offer)

@@ -4,6 +4,7 @@ using ShardStore.Engine;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Raft;
 using ShardStore.Storage;
+using ShardStore.Storage.Space;
 
 namespace ShardStore.Node.Shards.Serving;
 
@@ -14,6 +15,9 @@ internal sealed class ShardExpiry(IShardLoop loop, ReplicaGroup group, ShardRepl
     /// <summary>A second's worth of polls.</summary>
     private const int PostponedMax = 10;
 
+    /// <summary>Tombstones take space before compaction frees any, so a nearly full disk gets small entries.</summary>
+    private const int LowSpaceKeysMax = 128;
+
     private int _postponed;
     private bool _hasBacklog;
     private (LogIndex Index, Term Term) _proposed;
@@ -22,6 +26,8 @@ internal sealed class ShardExpiry(IShardLoop loop, ReplicaGroup group, ShardRepl
 
     /// <summary>More keys have expired, and the next entry need not wait for the next poll.</summary>
     public bool CanContinue => _hasBacklog && CanPropose;
+
+    private int KeysMax => loop.Space.IsLow ? LowSpaceKeysMax : loop.Options.ExpiredKeysMax;
 
     private bool HasMajority =>
         group.IsReadyLeader && (group.Raft.IsAsleep || group.Raft.HasRecentQuorum(loop.NowMicros));
@@ -50,6 +56,8 @@ internal sealed class ShardExpiry(IShardLoop loop, ReplicaGroup group, ShardRepl
     private void Search()
     {
         (_postponed, _hasBacklog) = (0, false);
+        if (!loop.Space.HasRoomFor(0, DiskUse.Log))
+            return;
         var timeMs = shard.Commands.TimeAt(loop.Clock.WallMs);
         if (shard.Store.EarliestExpiryMs > timeMs || loop.Admission.IsPaused())
             return;
@@ -64,7 +72,7 @@ internal sealed class ShardExpiry(IShardLoop loop, ReplicaGroup group, ShardRepl
     {
         try
         {
-            Propose(new ExpiredKeys(shard.Commands, timeMs, loop.Options.ExpiredKeysMax, deliveryDelayMs));
+            Propose(new ExpiredKeys(shard.Commands, timeMs, KeysMax, deliveryDelayMs));
         }
         catch (StorageCorruptException damage)
         {
@@ -75,7 +83,7 @@ internal sealed class ShardExpiry(IShardLoop loop, ReplicaGroup group, ShardRepl
     private void SearchInBackground(long timeMs, long deliveryDelayMs)
     {
         ExpiredKeys? keys = null;
-        var (machine, term, keysMax) = (shard.Commands, group.Raft.Term, loop.Options.ExpiredKeysMax);
+        var (machine, term, keysMax) = (shard.Commands, group.Raft.Term, KeysMax);
         group.Applier.RunInBackground(() => keys = new(machine, timeMs, keysMax, deliveryDelayMs), failure =>
         {
             if (failure is StorageCorruptException damage)
