@@ -9,6 +9,7 @@ internal sealed class LogMaintenance(
     ShardLog log, StoreBudget budget, DatabaseSizes sizes, StoreSpace space, SegmentSealer sealer)
 {
     // The size of the log relative to its live records at which compaction starts.
+    private const double ScarceFactor = 1.125;
     private const double IdleFactor = 1.5;
     private const double WritingFactor = 2;
     private const double BehindFactor = 3;
@@ -22,6 +23,9 @@ internal sealed class LogMaintenance(
     private readonly IndexGrowth _growth = new(log);
     private long _tailSeen = log.TailAddress;
     private long _checkpointedBegin = log.BeginAddress;
+
+    /// <summary>The end of the log when the disk last rejected writes.</summary>
+    private long _lowEnd;
     private long _compactionOwed;
     private long _indexingOwed;
 
@@ -68,8 +72,18 @@ internal sealed class LogMaintenance(
 
     private bool NeedsCompaction(in StoreCounters counters, bool isIdle) => log.BeginAddress < _passEnd
         && (space.IsScarce
-            ? _compactor.HasDeadSpace(counters) && HasRoom()
+            ? IsWorthScarceSpace(counters) && HasRoom()
             : _compactor.Exceeds(isIdle ? IdleFactor : BehindFactor, counters));
+
+    /// <summary>The unused ends of pages look like dead space, so a log that is being written would be compacted over
+    /// and over for any of it. That is worthwhile only for the pass that follows rejected writes.</summary>
+    private bool IsWorthScarceSpace(in StoreCounters counters)
+    {
+        if (space.IsLow)
+            _lowEnd = log.TailAddress;
+        return log.BeginAddress < _lowEnd
+            ? _compactor.HasDeadSpace(counters) : _compactor.Exceeds(ScarceFactor, counters);
+    }
 
     /// <summary>Records from a compressed segment take more space than before until they are compressed again.
     /// </summary>

@@ -24,7 +24,10 @@ public enum DiskUse
 /// claimed and that measurement has not seen. Writers use it through a <see cref="DiskClaim"/>. Thread-safe.</summary>
 public interface IDiskAccount
 {
-    /// <summary>Writes are rejected, or soon will be, so all dead space is worth reclaiming.</summary>
+    /// <summary>Less is free than the reserve: new writes are refused, everything else goes on.</summary>
+    bool IsLow { get; }
+
+    /// <summary>Writes are rejected, or soon will be, so a little dead space is worth reclaiming.</summary>
     bool IsScarce => false;
 
     bool HasRoomFor(long bytes, DiskUse use = DiskUse.Log);

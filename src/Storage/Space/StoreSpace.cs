@@ -20,6 +20,8 @@ internal sealed class StoreSpace : IDisposable
     /// <summary>May be set from any thread.</summary>
     public IDiskAccount? Account { get => _account; set => _account = value; }
 
+    public bool IsLow => _account?.IsLow == true;
+
     public bool IsScarce => _account?.IsScarce == true;
 
     /// <summary>Snapshots keep the files that compaction would free.</summary>

@@ -42,6 +42,16 @@ public sealed class StoreSpaceTests : StoreTestBase
     }
 
     [Fact]
+    public void The_unused_ends_of_pages_are_no_reason_to_compact_while_writes_are_accepted()
+    {
+        using IKeyValueStore store = NewStore();
+        (_account.IsScarce, _account.IsLow) = (true, false);
+        Fill(store, ..400, 48_000);
+        store.Checkpoint(1);
+        Assert.False(store.Maintenance!.HasWork(isIdle: true));
+    }
+
+    [Fact]
     public void Compaction_leaves_the_room_of_checkpoints_even_if_writes_pay_for_it()
     {
         using IKeyValueStore store = NewStoreWithDeadSpace();
@@ -117,6 +127,7 @@ public sealed class StoreSpaceTests : StoreTestBase
     private sealed class Account : IDiskAccount
     {
         public bool IsScarce { get; set; }
+        public bool IsLow { get; set; } = true;
         public DiskUse FirstWithRoom { get; set; }
         public long ClaimedBytes { get; private set; }
 

@@ -7,9 +7,6 @@ namespace ShardStore.Node.Shards.Replication;
 /// </summary>
 public interface IDiskSpace : IDiskAccount
 {
-    /// <summary>Less is free than the reserve: new writes are refused, everything else goes on.</summary>
-    bool IsLow { get; }
-
     /// <summary>The last measurement, without regard to what writers have claimed.</summary>
     long FreeBytes => long.MaxValue;
 
