@@ -4,6 +4,7 @@ using ShardStore.Resp;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
 using ShardStore.Tests.Redis;
+using static ShardStore.Cluster.Tests.Standalone.StandaloneNodes;
 using Keys = System.Collections.Generic.Dictionary<(int Database, string Key), string>;
 
 namespace ShardStore.Cluster.Tests.Changes;
@@ -84,8 +85,9 @@ public sealed partial class CaptureModelTests : IAsyncLifetime
         _source.Plain.Call($"config set maxmemory {(ColdKeys * ColdValueBytes) + 1_000_000} maxmemory-policy {policy}");
         _source.Plain.Call("acl setuser shop on nopass +@all ~* db=0");
         await _source.SetTenantsAsync("""{"name":"shop","users":["shop"],"databases":[0],"bytesMax":400000}""");
-        _source.Plain.Pipeline(
+        var loaded = _source.Plain.Pipeline(
             ["select 2", .. Enumerable.Range(0, ColdKeys).Select(i => $"set cold:{i} {Text(ColdValueBytes)}")]);
+        Assert.All(loaded, reply => Assert.Equal("+OK", reply));
         await _source.CtlAsync(
             "changes", "create", "c", "--database", "all", "--match", "hot:*", "--values", "--max-size", "2mb");
         await StartExportAsync();
@@ -94,10 +96,12 @@ public sealed partial class CaptureModelTests : IAsyncLifetime
     private async Task RunRoundAsync(Fault fault)
     {
         var changes = await WriteAsync();
+        RequireColdKeys($"before {fault}");
         await InjectAsync(fault);
         var atFault = new Keys(_model);
         changes += await WriteAsync();
         await _source.RelayedAsync("c");
+        RequireColdKeys($"after {fault}");
         _source.Plain.Pipeline(
             "select 0", "xgroup create changes:c lazy 0", "xreadgroup group lazy one streams changes:c >");
 
@@ -181,6 +185,14 @@ public sealed partial class CaptureModelTests : IAsyncLifetime
             }
         }
         return operations;
+    }
+
+    private void RequireColdKeys(string when)
+    {
+        var count = _source.Plain.Pipeline("select 2", "dbsize")[1];
+        var (evicted, used) = (Statistic(_source.Plain, "evicted_keys"), Statistic(_source.Plain, "used_memory"));
+        Safety.Check(count == $":{ColdKeys}" && evicted == 0,
+            $"{when}, the count of cold keys is {count}, {evicted} keys were evicted, and {used} bytes are used");
     }
 
     private async Task RequireNoAccessAsync()
