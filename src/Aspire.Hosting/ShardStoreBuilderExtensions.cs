@@ -39,13 +39,15 @@ public static class ShardStoreBuilderExtensions
         builder.Eventing.Subscribe<BeforeStartEvent>((_, _) =>
         {
             ShareImage(store.Resource);
+            AddMissingVolumes(store.Resource);
             return Task.CompletedTask;
         });
         return store;
     }
 
-    /// <summary>Runs a cluster. The other nodes are the child resources <c>NAME-2</c>, <c>NAME-3</c> and so on. Data
-    /// volumes belong to a cluster of one size, so remove them after a change of <paramref name="count"/>.</summary>
+    /// <summary>Runs a cluster. The other nodes are the child resources <c>NAME-2</c>, <c>NAME-3</c> and so on. Each
+    /// node of a cluster keeps its data in a volume, also between runs. The volumes of <see cref="WithDataVolume"/>
+    /// belong to a cluster of one size, so remove them after a change of <paramref name="count"/>.</summary>
     /// <param name="builder">The store.</param>
     /// <param name="count">The number of nodes, from 1 to 9.</param>
     public static IResourceBuilder<ShardStoreResource> WithNodes(
@@ -74,9 +76,7 @@ public static class ShardStoreBuilderExtensions
         this IResourceBuilder<ShardStoreResource> builder, string? name = null) => builder.ConfigureNodes(node =>
     {
         // A container cannot have two mounts at one path.
-        var earlier = node.Resource.Annotations.OfType<ContainerMountAnnotation>()
-            .FirstOrDefault(mount => mount.Target == NodeDirectory);
-        if (earlier is not null)
+        if (DataMountOf(node) is { } earlier)
             node.Resource.Annotations.Remove(earlier);
         var suffix = node.Resource.Name[builder.Resource.Name.Length..];
         node.WithVolume(name is null ? VolumeNameGenerator.Generate(node, "data") : name + suffix, NodeDirectory);
@@ -140,6 +140,19 @@ public static class ShardStoreBuilderExtensions
         static EndpointReferenceExpression HostOf(IResourceBuilder<ContainerResource> node) =>
             node.GetEndpoint(PeerEndpointName).Property(EndpointProperty.Host);
     }
+
+    /// <summary>Aspire restarts a node by replacing its container, and a cluster rejects a member that returns with an
+    /// empty disk. The node cannot rejoin as a new one, because it would have to send the password without TLS.
+    /// </summary>
+    private static void AddMissingVolumes(ShardStoreResource store)
+    {
+        foreach (var node in store.Nodes.Where(node => store.Nodes.Count > 1 && DataMountOf(node) is null))
+            node.WithVolume(VolumeNameGenerator.Generate(node, $"data-of-{store.Nodes.Count}"), NodeDirectory);
+    }
+
+    private static ContainerMountAnnotation? DataMountOf(IResourceBuilder<ContainerResource> node) =>
+        node.Resource.Annotations.OfType<ContainerMountAnnotation>()
+            .FirstOrDefault(mount => mount.Target == NodeDirectory);
 
     /// <summary>The nodes of a cluster run one release, whether the image was selected before or after they were added.
     /// </summary>

@@ -33,6 +33,26 @@ public sealed class AspireModelTests
     }
 
     [Fact]
+    public async Task The_nodes_of_a_cluster_get_volumes_so_that_they_survive_a_restart()
+    {
+        var builder = DistributedApplication.CreateBuilder(new DistributedApplicationOptions
+        {
+            AssemblyName = "AppHost",
+            DisableDashboard = true,
+            Args = ["--operation", "publish"],
+        });
+        builder.AddShardStore("single");
+        builder.AddShardStore("store").WithNodes(3).WithVolume("own", "/data");
+        await using var app = builder.Build();
+
+        await builder.Eventing.PublishAsync(new BeforeStartEvent(app.Services, new(builder.Resources)));
+
+        var mounts = builder.Resources.SelectMany(node => node.Annotations.OfType<ContainerMountAnnotation>());
+        Assert.Matches(
+            @"^own \S+-store-2-data-of-3 \S+-store-3-data-of-3$", string.Join(' ', mounts.Select(each => each.Source)));
+    }
+
+    [Fact]
     public async Task All_nodes_bootstrap_one_cluster_under_the_names_of_their_resources()
     {
         _builder.AddShardStore("store").WithNodes(2);
