@@ -29,7 +29,7 @@ internal sealed class Catalog(ParseResult given)
             preset => names.Contains(preset.Name) || (preset.IsInReadme && names.Contains(Preset.Readme)));
         (Benchmark, Preset?)[] selected =
         [
-            .. presets.Select(preset => (Select(Options.Command.Parse(preset.Options.Split(' ')))[0].Benchmark, preset)),
+            .. presets.Select(preset => (Select(Options.Command.Parse(preset.Options))[0].Benchmark, preset)),
             .. new Catalog(given).Benchmarks().Select(benchmark => (benchmark, (Preset?)null)),
         ];
         return selected.Length == 0 ? throw new ArgumentException("no benchmark is selected; see --help")

@@ -59,7 +59,8 @@ internal abstract class Peak
         {
             var start = $"{DateTimeOffset.FromUnixTimeSeconds(startS + NoticeSeconds):s}Z";
             var sale = new UsageEvent { Name = "sale", Start = start, Minutes = 10, Factor = 1 + (rate / UsualRate) };
-            return policy with { Profiles = [new UsageProfile { Shards = [.. stage.ShardsOfBusiest], Events = [sale] }] };
+            var profile = new UsageProfile { Shards = [.. stage.ShardsOfBusiest], Events = [sale] };
+            return policy with { Profiles = [profile] };
         }
     }
 

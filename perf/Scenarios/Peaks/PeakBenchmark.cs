@@ -64,7 +64,8 @@ internal sealed class PeakBenchmark
         var moves = Array.FindAll(await run.Cluster.MovesAsync(), move => move.StartedUnixMs >= 1000 * fromS);
         run.Record("Transfers", moves.Count(move => move.Kind == "leaderTransfer"));
         run.Record("Copies", moves.Count(move => move.Kind == "replicaMove"));
-        run.Record("Splits", (await run.Api.ReshardsAsync()).Reshards.Count(each => each.StartedUnixMs >= 1000 * fromS));
+        var splits = (await run.Api.ReshardsAsync()).Reshards;
+        run.Record("Splits", splits.Count(split => split.StartedUnixMs >= 1000 * fromS));
     }
 
     private Scenario Under(Peak peak, BalancerMode mode) =>

@@ -46,7 +46,8 @@ internal sealed class DemandGrid
         Correlations = Array.ConvertAll(_corrections, correction => correction.Correlation);
         // The moves for an announced peak may take two decisions, between which their source has to settle.
         var lead = (2 * snapshot.DecisionSeconds) + snapshot.DelaySeconds + snapshot.Policy.Limits.SettleSeconds;
-        _windows = [.. Enumerable.Range(0, _spans).Select(at => (Times.End(Math.Max(0, at - 1)), Times.End(at) + lead))];
+        _windows = [.. Enumerable.Range(0, _spans)
+            .Select(at => (Times.End(Math.Max(0, at - 1)), Times.End(at) + lead))];
         (_reader, _signs) = (looksAhead ? new ForecastReader(seconds, _windows) : null, new DemandSigns[_spans]);
         bool? isOneGuess = null;
         for (var shard = 0; shard < shards.Length; shard++)
