@@ -71,16 +71,15 @@ internal static class TransferCosts
         var (zones, traits, sender) = (state.Zones, state.Traits, state.Leader(move.Shard));
         if (!move.Kind.CopiesData() || move.To == PlanState.NoNode || sender == PlanState.NoNode)
             return move.From;
-        var target = traits.Zone(move.To);
+        var (leader, target) = (sender, traits.Zone(move.To));
         foreach (var (node, isVoter) in state.Replicas(move.Shard))
         {
-            if (isVoter && traits.State(node) != NodeState.Down
-                && zones.Separation(traits.Zone(node), target) < zones.Separation(traits.Zone(sender), target))
-            {
+            if (isVoter && traits.State(node) != NodeState.Down && Rank(node).CompareTo(Rank(sender)) < 0)
                 sender = node;
-            }
         }
         return sender;
+
+        (int, bool, int) Rank(int node) => (zones.Separation(traits.Zone(node), target), node != leader, node);
     }
 
     private static double SpareCores(PlanState state, int node) =>
