@@ -20,13 +20,14 @@ public class SimulationTests(ITestOutputHelper output)
         Assert.True(scores[Predictive].Objective < 0.7 * scores[Reactive].Objective);
     }
 
+    /// <summary>The oracle keeps no margin, so it can touch the threshold where predictive does not.</summary>
     [Fact]
-    public void On_days_that_repeat_predictive_is_over_the_threshold_for_less_time_than_reactive_and_oracle_for_less()
+    public void On_days_that_repeat_predictive_and_oracle_are_over_the_threshold_for_less_time_than_reactive()
     {
         var sums = Sums(SimulationRuns.FullScores, "day-swing", seeds: 2, Off, Reactive, Predictive, Oracle);
         Assert.True(sums[Reactive].BreachSeconds < sums[Off].BreachSeconds);
-        Assert.True(sums[Predictive].BreachSeconds < 0.7 * sums[Reactive].BreachSeconds);
-        Assert.InRange(sums[Oracle].BreachSeconds, 0, sums[Predictive].BreachSeconds);
+        Assert.True(sums[Predictive].BreachSeconds < 0.2 * sums[Reactive].BreachSeconds);
+        Assert.True(sums[Oracle].BreachSeconds < 0.2 * sums[Reactive].BreachSeconds);
         Assert.All(sums.Values, score => Assert.Equal(0, score.Reversals));
         Assert.Equal(0, sums[Off].Moves + sums[Off].LeaderTransfers);
     }
