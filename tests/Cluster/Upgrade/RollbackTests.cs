@@ -9,7 +9,8 @@ using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Upgrade;
 
-/// <summary>Runs the real programs of earlier releases in one cluster with this one.</summary>
+/// <summary>Runs the real programs of earlier releases in one cluster with this one. CI has time only for the oldest
+/// and the newest.</summary>
 [Trait("Category", Categories.Processes)]
 public sealed class RollbackTests(ITestOutputHelper output)
 {
@@ -19,9 +20,9 @@ public sealed class RollbackTests(ITestOutputHelper output)
 
     [LongTheory]
     [InlineData("1.2.0", "builtin")]
-    [InlineData("1.2.0", "dotnext")]
-    [InlineData("1.3.0", "dotnext")]
-    [InlineData("1.4.0", "dotnext")]
+    [SoakRow("1.2.0", "dotnext")]
+    [SoakRow("1.3.0", "dotnext")]
+    [SoakRow("1.4.0", "dotnext")]
     [InlineData("1.5.0", "dotnext")]
     public async Task A_cluster_is_upgraded_rolled_back_upgraded_and_finalized_under_load(
         string release, string controlPlane)
@@ -90,8 +91,8 @@ public sealed class RollbackTests(ITestOutputHelper output)
 
     [LongTheory]
     [InlineData("1.2.0")]
-    [InlineData("1.3.0")]
-    [InlineData("1.4.0")]
+    [SoakRow("1.3.0")]
+    [SoakRow("1.4.0")]
     [InlineData("1.5.0")]
     public async Task A_new_cluster_is_finalized_unless_one_of_its_initial_nodes_runs_an_earlier_release(string release)
     {
