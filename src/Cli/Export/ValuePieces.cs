@@ -117,9 +117,10 @@ internal sealed class ValuePieces(IKeyServer server, KeySize size, long nowMs, C
     private async Task ReadPendingAsync(Backup.StreamGroup group)
     {
         _digest.OnGroup(group.Name.Span, group.LastDeliveredId, group.ReadCount);
-        for (var from = "-"; await AskAsync("XPENDING", Key, group.Name, from, "+", $"{ElementsMax}") is
-            { Items.Length: > 0 } page; from = "(" + page.Items.Span[^1].Items.Span[0].Text)
+        var from = "-";
+        while (await AskAsync("XPENDING", Key, group.Name, from, "+", $"{ElementsMax}") is { Items.Length: > 0 } page)
         {
+            from = "(" + page.Items.Span[^1].Items.Span[0].Text;
             foreach (var entry in StoredCollection.PendingIn(page, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()))
             {
                 group.Pending.Add(entry);

@@ -57,7 +57,11 @@ public class DemoRunTests
         var script = DemoScript.Of(GeneratedTrace.Build(1), options);
         await using var cluster = await DemoCluster.StartAsync(script, options, capacityCores: 1, history: null);
 
-        foreach (var leaderOf in new Func<int, int>[] { shard => script.LeaderOf(shard + 1), script.LeaderOf })
+        Assert.True(await cluster.TryFormAsync(script.LeaderOf, TimeSpan.FromSeconds(60), default));
+        var followers = cluster.Nodes[0].Core.Routing.Map.Shards.ToDictionary(
+            shard => shard.Id, shard => shard.Replicas.First(replica => replica.Node != shard.LeaderNode).Node);
+
+        foreach (var leaderOf in new Func<int, int>[] { shard => followers[shard], script.LeaderOf })
         {
             Assert.True(await cluster.TryFormAsync(leaderOf, TimeSpan.FromSeconds(60), default));
             Assert.All(cluster.Nodes, node => Assert.Equal(

@@ -136,6 +136,8 @@ public sealed class ExportProgressTests(StandaloneNodes nodes) : ExportScene(nod
             await Waiting.UntilAsync(() => successor.Call(replicate) == "+OK", Patience, () => "no replica");
             await Waiting.UntilAsync(
                 () => first.Call("cluster slots").Contains($":{replica.Port},"), Patience, () => "it is not listed");
+            await Waiting.UntilAsync(
+                () => first.Call("cluster info").Contains("cluster_state:ok"), Patience, () => "it is down");
             return await FollowAsync(master.Port);
         }
     }

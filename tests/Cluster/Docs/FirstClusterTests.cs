@@ -81,8 +81,8 @@ public sealed class FirstClusterTests(FirstCluster cluster) : IClassFixture<Firs
         Assert.NotEqual(0, written);
         Assert.Equal(0, load.GetProperty("errors").GetInt64());
         var backup = await RunAsync($"{Ctl} {Login} backup --to backup --json");
-        // One for each event loop of the three nodes.
-        Assert.Equal(3 * Environment.ProcessorCount, backup.GetProperty("shards").GetInt32());
+        // Four for each of the three nodes, or one for each event loop.
+        Assert.Equal(3 * Math.Max(4, Environment.ProcessorCount), backup.GetProperty("shards").GetInt32());
 
         await using var other = await SecondClusterAsync();
         var restored = await RunAsync(

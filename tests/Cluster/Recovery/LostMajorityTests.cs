@@ -70,12 +70,13 @@ public sealed class LostMajorityTests(ITestOutputHelper output)
     [LongFact]
     public async Task Several_survivors_recover_only_the_groups_without_a_majority()
     {
-        const string lost = "n2,n3,n4";
+        // These have all replicas of shard 5, and two each of shards 1 and 2.
+        const string lost = "n2,n3,n5";
         await using var cluster = await LiveCluster.StartAsync(s_shape with { Nodes = 5 });
         await using var bank = new BankLoad(cluster.StandalonePorts);
         await bank.ProgressAsync();
         await bank.DisposeAsync();
-        await Task.WhenAll(Enumerable.Range(1, 3).Select(cluster.KillAsync));
+        await Task.WhenAll(cluster.KillAsync(1), cluster.KillAsync(2), cluster.KillAsync(4));
         (await Ctl.TryRunAsync(cluster.AdminPorts[0], "recover", "apply", "--lost", lost, "--yes"))
             .AssertRefused(1, "--allow-empty");
 
@@ -83,7 +84,7 @@ public sealed class LostMajorityTests(ITestOutputHelper output)
 
         Assert.Equal((3, true), (plan.Shards.Count, plan.Metadata is not null));
         await CheckAsync(cluster, bank, plan);
-        using var api = new AdminApi([cluster.AdminPorts[4]]);
+        using var api = new AdminApi([cluster.AdminPorts[3]]);
         await UntilAsync(cluster, async () => (await api.ShardsAsync())
             .All(shard => shard.Replicas.Count(replica => replica.IsVoter) == 2));
         await CheckAsync(cluster, bank, plan);

@@ -101,8 +101,7 @@ public sealed class LoadEndpointTests : IAsyncLifetime
     {
         _cluster.Decide();
         var before = await _leader.GetAsync("/api/v1/forecasts/2", AdminJson.Default.ForecastView);
-        // The first step to come begins with the last closed minute's end, so the sale begins with the third.
-        var start = DateTimeOffset.FromUnixTimeMilliseconds(_cluster.WallMs / 60_000 * 60_000).AddMinutes(2);
+        var start = DateTimeOffset.FromUnixTimeMilliseconds(before.StartUnixMs).AddMinutes(2);
         var sale = $$"""{"name":"sale","start":"{{start:yyyy-MM-dd'T'HH:mm:ss'Z'}}","minutes":5,"factor":10}""";
         _cluster.Apply(new SetPolicy(
             $$"""{"format":1,"profiles":[{"shards":[2],"events":[{{sale}}]},{"tag":"a","growthPercentPerDay":50}]}"""));

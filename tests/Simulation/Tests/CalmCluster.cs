@@ -19,8 +19,8 @@ public sealed class CalmCluster
         int replicas = 3, int? loops = null, string? zones = null, Action<SimulatedCluster>? equip = null,
         Func<ClusterShape, ClusterShape>? configure = null)
     {
-        var shape = ClusterShape.Draw(World.Random)
-            with { Nodes = 4, Shards = 2, Replicas = replicas, Loops = loops, Zones = zones };
+        var drawn = ClusterShape.Draw(World.Random);
+        var shape = drawn with { Nodes = 4, Shards = 2, Replicas = replicas, Loops = loops, Zones = zones };
         Cluster = new SimulatedCluster(World, configure?.Invoke(shape) ?? shape);
         _convergence = new Convergence(Cluster);
         equip?.Invoke(Cluster);

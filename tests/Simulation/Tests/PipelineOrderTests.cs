@@ -8,7 +8,7 @@ using Xunit;
 namespace ShardStore.Simulation.Tests;
 
 /// <summary>A pipeline writes a result in one shard, and then signals that in another. The nodes run with
-/// pipeline-order writes.</summary>
+/// pipeline-order writes and read-mode lease, whose reads take the shortest path.</summary>
 public sealed class PipelineOrderTests
 {
     private const string Result = "a";
@@ -17,7 +17,7 @@ public sealed class PipelineOrderTests
     private const long StallMicros = 100_000;
 
     private readonly CalmCluster _calm =
-        new(configure: shape => shape with { PipelineOrder = PipelineOrder.Writes });
+        new(configure: shape => shape with { PipelineOrder = PipelineOrder.Writes, HasLeases = true });
     private readonly ReplicaGroup _results;
 
     public PipelineOrderTests()

@@ -146,7 +146,9 @@ public sealed class StorageQuotaTests
         var (moves, reshards, refusals) = (new MovePlan(Cluster), new ReshardPlan(Cluster), 0);
         moves.Start();
         reshards.Start();
-        for (var round = 0; round < 4; round++)
+        // A crash can make a split fail.
+        for (var round = 0; round < 4 || (round < 20 && !Cluster.Node(1).Core!.Meta.State.Reshards.Records.Values
+            .Any(each => each.Stage == ReshardStage.Done)); round++)
         {
             var victim = Cluster.Nodes.FirstOrDefault(node => round % 2 == 0 && node.Core!.Meta.IsLeader)
                 ?? Cluster.Nodes.MaxBy(node => node.Core!.Routing.LedShards.Length)!;
