@@ -40,7 +40,7 @@ public class RequestOutcome
     /// <summary>Another attempt would be wrong or useless.</summary>
     public bool IsFinal => this == Answered || this is Rejected;
 
-    /// <summary>The request has waited in vain for a leader or a lock.</summary>
+    /// <summary>The request has timed out waiting for a leader or a lock.</summary>
     public bool IsTimeout =>
         this == Unknown || this == Unavailable || _text.StartsWith("TRYAGAIN", StringComparison.Ordinal);
 
