@@ -5,7 +5,8 @@ namespace ShardStore.Balancer.Capacity;
 /// <summary>How long one resource lasts in the cluster as a whole, if the shards are placed as well as possible.
 /// </summary>
 /// <param name="Resource">Which one.</param>
-/// <param name="PeakShare">The most that the shards need, as a fraction of what the policy's limit leaves them.</param>
+/// <param name="PeakShare">The most that the nodes need, with their overhead, as a fraction of the policy's limit.
+/// </param>
 /// <param name="FullMs">When they first need more than that, in Unix milliseconds. Null: never.</param>
 /// <param name="MissingNodes">The fewest additional nodes with which they never would.</param>
 public sealed record ResourcePlan(Resource Resource, double PeakShare, long? FullMs, int MissingNodes);
@@ -27,19 +28,21 @@ internal sealed class ResourceRoom(PlanState state, ResourceCurves curves)
         int[] all = [.. Enumerable.Range(0, state.Nodes.Length)];
         int[] live = all.Where(node => state.Nodes[node].State != NodeState.Down).ToArray() is [_, ..] up ? up : all;
         var added = Room(live.Select(curves.Capacity).Order().ElementAt(live.Length / 2), live.Average(Overhead));
+        int[] kept = [.. live.Where(node => !state.Nodes[node].IsLeaving && state.Nodes[node].Id != change.Drained)];
         List<double> rooms =
         [
-            .. live.Where(node => !state.Nodes[node].IsLeaving && state.Nodes[node].Id != change.Drained)
-                .Select(node => Room(curves.Capacity(node), Overhead(node))),
+            .. kept.Select(node => Room(curves.Capacity(node), Overhead(node))),
             .. Enumerable.Repeat(added, change.AddedNodes),
         ];
         var needs = Enumerable.Range(demand.HistorySteps, demand.ScoredSteps).Select(at => Need(demand, at)).ToArray();
         var shares = Shares(needs, rooms);
+        var peak = WithOverhead(
+            shares.Max(), rooms.Sum(), kept.Sum(Overhead) + (change.AddedNodes * live.Average(Overhead)));
         var (first, missing) = (Array.FindIndex(shares, share => share > 1), 0);
         for (; missing < ScalingRules.NodesMax && Shares(needs, rooms).Max() > 1; missing++)
             rooms.Add(added);
         return new ResourcePlan(
-            curves.Resource, Math.Min(shares.Max(), ScalingRules.NodesMax),
+            curves.Resource, Math.Min(peak, ScalingRules.NodesMax),
             first < 0 ? null : demand.TickMs((demand.HistorySteps + first) * demand.TicksPerStep), missing);
 
         double Room(double capacity, double overhead) =>
@@ -65,6 +68,10 @@ internal sealed class ResourceRoom(PlanState state, ResourceCurves curves)
             return share;
         });
     }
+
+    /// <summary>The result exceeds 1 exactly if the share of the room does.</summary>
+    private static double WithOverhead(double share, double room, double overhead) =>
+        room > 0 && double.IsFinite(room + share) ? ((share * room) + overhead) / (room + overhead) : share;
 
     private double Overhead(int node) => Math.Max(0, curves.Background(node));
 

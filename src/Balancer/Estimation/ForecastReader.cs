@@ -42,7 +42,7 @@ internal sealed class ForecastReader(double[] seconds, (double From, double To)[
             return false;
         Locate(forecast);
         var (middle, upper, sigmas) = _columns;
-        var values = forecast.Announced is { } announced ? WithoutFactors(forecast, announced) : forecast.Values;
+        var values = forecast.Announced is null ? forecast.Values : forecast.PlainValues();
         var factorNow = FactorAt(forecast, 0);
         var expected = factorNow * _places[0].Read(values, middle);
         // At half the pace that was measured: an error that stays costs an overload, one that goes a transfer.
@@ -73,9 +73,6 @@ internal sealed class ForecastReader(double[] seconds, (double From, double To)[
     }
 
     private static double Square(double value) => value * value;
-
-    private static double[] WithoutFactors(QuantileForecast forecast, AnnouncedUsage announced) =>
-        [.. forecast.Values.Select((value, at) => value / announced.OfStep(at / forecast.Levels.Length))];
 
     /// <summary>Without a span, it is the mean over as long a time as demand is measured over.</summary>
     private double FactorAt(QuantileForecast forecast, int moment) => forecast switch

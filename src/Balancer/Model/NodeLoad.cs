@@ -87,7 +87,7 @@ public sealed record NodeLoad
     /// <summary>See <see cref="SlowDisks"/>.</summary>
     public bool HasSlowDisk { get; init; }
 
-    /// <summary>It has failed repeatedly, and has not worked for long enough since.</summary>
+    /// <summary>It is unreachable, or has failed repeatedly and has not worked for long enough since.</summary>
     public bool IsUnstable { get; init; }
 
     /// <summary>What its used memory and disk space have grown by each second in the last minute.</summary>

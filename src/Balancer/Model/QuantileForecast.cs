@@ -44,4 +44,28 @@ public sealed record QuantileForecast(
         ArgumentOutOfRangeException.ThrowIfNegative(column, nameof(level));
         return Values[((step - 1) * Levels.Length) + column];
     }
+
+    /// <summary>The median in each step, which is divided where a window or an event begins or ends. Times are in
+    /// seconds from the start of the first step.</summary>
+    public IEnumerable<(double From, double To, double Median)> MedianPieces()
+    {
+        double[] times =
+        [
+            .. Enumerable.Range(0, Steps + 1).Select(step => step * StepSeconds)
+                .Union((Announced?.Edges ?? []).Where(at => at > 0 && at < Steps * StepSeconds)).Order(),
+        ];
+        return times.Zip(times.Skip(1), (from, to) =>
+            (from, to, PlainMedian((from + to) / 2) * (Announced?.At((from + to) / 2) ?? 1)));
+    }
+
+    /// <summary>The median without windows and events, in seconds from the start of the first step.</summary>
+    internal double PlainMedian(double seconds)
+    {
+        var step = (int)Math.Clamp(seconds / StepSeconds, 0, Steps - 1);
+        return At(step + 1, 0.5) / (Announced?.OfStep(step) ?? 1);
+    }
+
+    /// <summary>All values without windows and events.</summary>
+    internal double[] PlainValues() =>
+        [.. Values.Select((value, at) => value / (Announced?.OfStep(at / Levels.Length) ?? 1))];
 }

@@ -8,6 +8,12 @@ public sealed class AnnouncedUsage
     /// <summary>A smaller change is unlikely to be the cause of an overload.</summary>
     private const double RiseMin = 1.1;
 
+    /// <summary>The default horizon, which short steps do not reach.</summary>
+    private const double SecondsMin = 3600;
+
+    /// <summary>A factor is read this long after its edge, which rounding may have shifted.</summary>
+    private const double AfterEdgeSeconds = 0.01;
+
     private readonly double[] _edges;
 
     // Before the first edge, and after each.
@@ -27,7 +33,8 @@ public sealed class AnnouncedUsage
         KnownUsage usage, double[] cameTrue, double startUnixSeconds, double stepSeconds, double[] ofSteps)
     {
         // The planner's horizon can be longer than a forecast, whose last step then lasts.
-        var (from, to) = (startUnixSeconds - stepSeconds, startUnixSeconds + (2 * ofSteps.Length * stepSeconds));
+        var from = startUnixSeconds - stepSeconds;
+        var to = startUnixSeconds + Math.Max(SecondsMin, 2 * ofSteps.Length * stepSeconds);
         UsageSpan[][] parts = [.. usage.Parts.Select(part => part.Between(from, to).ToArray())];
         double[] edges = [.. parts.SelectMany(spans => spans).SelectMany(span => new double[] { span.Start, span.End })
             .Where(at => at > from && at < to).Distinct().Order()];
@@ -37,6 +44,30 @@ public sealed class AnnouncedUsage
         double FactorAt(double at) => Math.Exp(parts.Select((spans, part) => cameTrue[part] * Math.Log(
             1 + spans.Where(span => span.Start <= at && at < span.End).Sum(span => span.Factor - 1))).Sum());
     }
+
+    /// <summary>Multiplies a forecast by a factor that changes only at the given times.</summary>
+    internal static QuantileForecast Multiply(
+        QuantileForecast forecast, IEnumerable<double> edges, Func<double, double> factorAt)
+    {
+        var own = forecast.Announced;
+        double[] all = [.. edges.Concat(own?._edges ?? []).Distinct().Order()];
+        double[] moments = [.. all.Prepend(all[0] - 1).Select(at => at + AfterEdgeSeconds)];
+        var added = new AnnouncedUsage(all, Array.ConvertAll(moments, at => factorAt(at)), []);
+        double[] means = [.. Enumerable.Range(0, forecast.Steps)
+            .Select(step => added.Mean(step * forecast.StepSeconds, (step + 1) * forecast.StepSeconds))];
+        return forecast with
+        {
+            Values = [.. forecast.Values.Select((value, at) => value * means[at / forecast.Levels.Length])],
+            Announced = new AnnouncedUsage(
+                all, [.. moments.Zip(added._factors, (at, factor) => factor * (own?.At(at) ?? 1))],
+                [.. means.Select((mean, step) => mean * (own?.OfStep(step) ?? 1))]),
+        };
+    }
+
+    /// <summary>The times at which the factor changes, in ascending order.</summary>
+    internal IReadOnlyList<double> Edges => _edges;
+
+    internal double At(double seconds) => _factors[PieceAt(seconds)];
 
     /// <summary>The factor that the forecast contains in a step, counted from 0.</summary>
     internal double OfStep(int step) => _ofSteps[step];

@@ -35,10 +35,14 @@ public sealed class KnownUsage : IEquatable<KnownUsage>
     /// tags are not looked at.</summary>
     public static KnownUsage? Of(ImmutableArray<UsageProfile> profiles, int shard)
     {
-        var its = profiles.Where(p => p.AffectsRequests && p.Shards.Contains(shard))
-            .Select(p => p with { Shards = [shard], Tag = null }).ToArray();
+        var its = profiles.Where(p => p.AffectsRequests && (p.Cluster || p.Shards.Contains(shard)))
+            .Select(p => p with { Shards = [shard], Tag = null, Cluster = false }).ToArray();
         return its.Length > 0 ? new KnownUsage(its) : null;
     }
+
+    /// <summary>Null if no profile names the whole cluster.</summary>
+    public static KnownUsage? OfCluster(ImmutableArray<UsageProfile> profiles) =>
+        profiles.Where(p => p.AffectsRequests && p.Cluster).ToArray() is [_, ..] its ? new KnownUsage(its) : null;
 
     /// <summary>Null where no profile names the tenant.</summary>
     public static KnownUsage? OfTenant(ImmutableArray<UsageProfile> profiles, string tenant) =>

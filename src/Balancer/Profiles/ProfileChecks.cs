@@ -82,10 +82,10 @@ public static class ProfileChecks
 
     private static void CheckWhose(string path, UsageProfile profile)
     {
-        if ((profile.Shards.IsEmpty, profile.Tag, profile.Tenant)
-            is not ((false, null, null) or (true, not null, null) or (true, null, not null)))
+        bool[] named = [!profile.Shards.IsEmpty, profile.Tag is not null, profile.Tenant is not null, profile.Cluster];
+        if (named.Count(isNamed => isNamed) != 1)
         {
-            throw new PolicyException(path, "must name either shards or a tag or a tenant");
+            throw new PolicyException(path, "must name either shards or a tag or a tenant, or set cluster to true");
         }
 
         if (profile.Tag is { } tag && (tag.Length == 0 || tag.Contains('}', StringComparison.Ordinal)))

@@ -66,6 +66,7 @@ internal static class ProfileConflicts
 
     private static bool Share(UsageProfile one, UsageProfile other)
         => ReferenceEquals(one, other)
+            || ((one.Cluster || other.Cluster) && one.Tenant is null && other.Tenant is null)
             || (one.Tag is { } tag && tag == other.Tag)
             || (one.Tenant is { } tenant && tenant == other.Tenant)
             || one.Shards.Intersect(other.Shards).Any();

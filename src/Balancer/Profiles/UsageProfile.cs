@@ -6,7 +6,7 @@ namespace ShardStore.Balancer;
 /// learnt where it has acted before. <see cref="ProfileChecks"/> says what is allowed.</summary>
 public sealed record UsageProfile
 {
-    /// <summary>The shards it is about. Ids from 1. Empty where a tag or a tenant is given.</summary>
+    /// <summary>The shards it is about. Ids from 1. Empty if it names something else.</summary>
     public ImmutableArray<int> Shards { get; init; } = [];
 
     /// <summary>A hash tag, without braces, instead of shards: the shard that owns its slot is meant, as a whole.
@@ -15,6 +15,9 @@ public sealed record UsageProfile
 
     /// <summary>A tenant instead of shards: only its part of each shard is meant.</summary>
     public string? Tenant { get; init; }
+
+    /// <summary>Every shard instead of a list, including those that are created later.</summary>
+    public bool Cluster { get; init; }
 
     /// <summary>Growth of the load from day to day. Unit: percent. Null: nothing is said. Range -50–100.</summary>
     public double? GrowthPercentPerDay { get; init; }

@@ -36,7 +36,7 @@ internal static class Explanations
         var highest = outlooks.MaxBy(outlook => outlook.PeakFraction);
         if (highest is null)
             return "The cluster has no nodes.";
-        var horizon = Minutes((long)(round.Policy.Triggers.HorizonMinutes * 60_000));
+        var horizon = Minutes((long)(1000 * ForecastReach.Seconds(round.State.Shards, round.Policy)));
         return $"No node needs to shed load. The highest expected peak within {horizon} is "
             + $"{Percent(highest.PeakFraction)} on {round.State.NameOf(highest.Node)}, and the threshold is "
             + $"{Percent(highest.Threshold)}.";

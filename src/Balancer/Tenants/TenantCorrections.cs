@@ -24,30 +24,16 @@ public sealed class TenantCorrections(IReadOnlyList<TenantLoad> tenants, double 
     public bool AreAllMeasured => tenants.All(tenant => tenant.IsMeasured);
 
     /// <summary>Gives each shard its part of the corrections. An unused reservation overloads no shard.</summary>
-    public ForecastRound OfShards(ForecastRound round, ReadOnlySpan<(int Id, int Slots)> shards)
+    public ForecastRound OfShards(ForecastRound round, (int Id, int Slots)[] shards)
     {
-        var (sums, fractions) = (new Dictionary<long, double[]>(), new double[shards.Length]);
-        SeriesForecast? grid = null;
-        foreach (var tenant in tenants)
+        var known = tenants.Where(tenant => tenant.DemandForecast is not null).ToArray();
+        foreach (var onOneGrid in known.GroupBy(tenant => tenant.Early is null))
+            round = AddPlain(round, onOneGrid, shards);
+        var announced = known.Where(tenant => tenant.DemandForecast!.Forecast.Announced is not null)
+            .SelectMany(tenant => PartsOf(tenant, shards)).ToLookup(part => (long)part.Shard);
+        return announced.Count == 0 ? round : round with
         {
-            if (tenant.Correction(ForecastLevels.StepsMax, floor: 0) is not { } correction)
-                continue;
-            grid = tenant.Forecasts!.Demand.Result;
-            tenant.Spread.Fill(shards, fractions);
-            for (var i = 0; i < shards.Length; i++)
-            {
-                if (!sums.TryGetValue(shards[i].Id, out var sum))
-                    sums[shards[i].Id] = sum = new double[correction.Length];
-                TensorPrimitives.MultiplyAdd(correction, opsPerUnit * fractions[i], sum, sum);
-            }
-        }
-        return grid is null ? round : round with
-        {
-            Series =
-            [
-                .. round.Series.Select(shard =>
-                    shard with { Forecast = Plus(shard.Forecast, OnStepsOf(shard, sums[shard.Id.Value], grid)) }),
-            ],
+            Series = [.. round.Series.Select(shard => WithAnnounced(shard, [.. announced[shard.Id.Value]]))],
         };
     }
 
@@ -68,6 +54,71 @@ public sealed class TenantCorrections(IReadOnlyList<TenantLoad> tenants, double 
                 sums[i] += opsPerUnit * (i < correction?.Length ? correction[i] : tenant.Shortfall);
         }
         return Plus(total, sums);
+    }
+
+    private ForecastRound AddPlain(ForecastRound round, IEnumerable<TenantLoad> some, (int Id, int Slots)[] shards)
+    {
+        var (sums, fractions) = (new Dictionary<long, double[]>(), new double[shards.Length]);
+        SeriesForecast? grid = null;
+        foreach (var tenant in some)
+        {
+            if (tenant.PlainCorrection() is not { } correction)
+                continue;
+            grid = tenant.DemandForecast;
+            tenant.Spread.Fill(shards, fractions);
+            for (var i = 0; i < shards.Length; i++)
+            {
+                if (!sums.TryGetValue(shards[i].Id, out var sum))
+                    sums[shards[i].Id] = sum = new double[correction.Length];
+                TensorPrimitives.MultiplyAdd(correction, opsPerUnit * fractions[i], sum, sum);
+            }
+        }
+        return grid is null ? round : round with
+        {
+            Series =
+            [
+                .. round.Series.Select(shard =>
+                    shard with { Forecast = Plus(shard.Forecast, OnStepsOf(shard, sums[shard.Id.Value], grid)) }),
+            ],
+        };
+    }
+
+    private IEnumerable<ShardPart> PartsOf(TenantLoad tenant, (int Id, int Slots)[] shards)
+    {
+        var fractions = new double[shards.Length];
+        tenant.Spread.Fill(shards, fractions);
+        return shards.Zip(fractions, (shard, fraction) => new ShardPart(shard.Id, tenant, opsPerUnit * fraction))
+            .Where(part => part.OpsPerUnit > 0);
+    }
+
+    /// <summary>Turns the tenants' windows and events into a factor of the shard, so that the planner knows their start
+    /// and end as it does for the shard's own. They are reason enough to act on a forecast with little history.
+    /// </summary>
+    private static SeriesForecast WithAnnounced(SeriesForecast shard, ShardPart[] parts)
+    {
+        if (parts.Length == 0)
+            return shard;
+        var edges = parts.SelectMany(part =>
+            part.Tenant.DemandForecast!.Forecast.Announced!.Edges.Select(at => at + Shift(part)));
+        var forecast = AnnouncedUsage.Multiply(shard.Forecast, edges, FactorAt);
+        var isEarly = forecast.State == ForecastState.NotEnoughHistory;
+        return shard with { Forecast = isEarly ? forecast with { State = ForecastState.Ok } : forecast };
+
+        double Shift(ShardPart part) => (part.Tenant.DemandForecast!.StartUnixMs - shard.StartUnixMs) / 1e3;
+
+        double FactorAt(double seconds)
+        {
+            var (plain, announced) = (0.0, 0.0);
+            foreach (var part in parts)
+            {
+                var units = part.Tenant.AnnouncedAt(seconds - Shift(part));
+                plain += part.OpsPerUnit * units.Plain;
+                announced += part.OpsPerUnit * units.Announced;
+            }
+            // The tenants' part is an estimate, and cannot be more than all of the shard.
+            var whole = Math.Max(plain, shard.Forecast.PlainMedian(seconds));
+            return whole > 0 ? 1 + ((announced - plain) / whole) : 1;
+        }
     }
 
     /// <summary>A shard with little history is forecast in shorter steps.</summary>
@@ -98,4 +149,7 @@ public sealed class TenantCorrections(IReadOnlyList<TenantLoad> tenants, double 
         }
         return forecast with { Values = values };
     }
+
+    /// <summary>The requests that each unit of a tenant's work causes on a shard.</summary>
+    private readonly record struct ShardPart(int Shard, TenantLoad Tenant, double OpsPerUnit);
 }

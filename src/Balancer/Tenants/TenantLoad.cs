@@ -14,6 +14,12 @@ public sealed record TenantLoad(TenantRules Rules, TenantSpread Spread, double D
     /// <summary>Null if its history does not end with that of the shards.</summary>
     public TenantForecasts? Forecasts { get; init; }
 
+    /// <summary>The forecasts from its last minutes, while it has profiles and too little history.</summary>
+    public (SeriesForecast Demand, SeriesForecast Served)? Early { get; init; }
+
+    /// <summary>The forecast of its demand that counts for the shards.</summary>
+    public SeriesForecast? DemandForecast => Early?.Demand ?? Forecasts?.Demand.Result;
+
     /// <summary>False in the first seconds of a tenant or a controller, when both rates are 0. The tenant may be using
     /// its reservation already, so that must not be added to the load.</summary>
     public bool IsMeasured { get; init; } = true;
@@ -22,6 +28,28 @@ public sealed record TenantLoad(TenantRules Rules, TenantSpread Spread, double D
     internal double Shortfall => IsMeasured ? Math.Max(Rules.ReservedUnits, Math.Min(Demand, Ceiling)) - Served : 0;
 
     private double Ceiling => Rules.UnitsMax > 0 ? Rules.UnitsMax : double.PositiveInfinity;
+
+    /// <summary>Like <see cref="Correction"/>, on the steps of <see cref="DemandForecast"/> and without the windows and
+    /// events that begin or end around them. <see cref="AnnouncedAt"/> has those.</summary>
+    internal double[]? PlainCorrection()
+    {
+        var served = Early?.Served ?? Forecasts?.Served.Result;
+        if (DemandForecast is not { } demand || (ReferenceEquals(demand, served) && Rules.UnitsMax == 0))
+            return null;
+        var values = demand.Forecast.PlainValues();
+        TensorPrimitives.Min(values, Ceiling, values);
+        TensorPrimitives.Subtract(values, served!.Forecast.Values, values);
+        return values.AsSpan().ContainsAnyExcept(0) ? values : null;
+    }
+
+    /// <summary>Its permitted demand without windows and events, and with them, in seconds from the start of
+    /// <see cref="DemandForecast"/>.</summary>
+    internal (double Plain, double Announced) AnnouncedAt(double seconds)
+    {
+        var forecast = DemandForecast!.Forecast;
+        var plain = forecast.PlainMedian(seconds);
+        return (Math.Min(plain, Ceiling), Math.Min(plain * forecast.Announced!.At(seconds), Ceiling));
+    }
 
     /// <summary>For each step and quantile, how much its permitted demand exceeds what its history of served work
     /// predicts. Null if the two are the same.</summary>

@@ -182,6 +182,12 @@ public static class Features
     public static Feature Backlogs { get; } = new(
         CommandLevel.Release16, "Nodes report the requests that wait, and a saturated node is relieved at once.");
 
+    public static Feature ClusterProfiles { get; } = new(
+        CommandLevel.Release16, "A load profile may name the whole cluster.");
+
+    public static Feature BalancingTotals { get; } = new(
+        CommandLevel.Release16, "The totals of ctl gains survive a change of the controller.");
+
     public static Feature QuorumReads { get; } = new(
         CommandLevel.Release16, "One exchange confirms the reads of all shards, and pipelined reads run in parallel.");
 

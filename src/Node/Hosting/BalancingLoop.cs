@@ -59,7 +59,7 @@ internal sealed class BalancingLoop(MetadataAccess cluster, ControllerSeams part
             Relieve();
         if (IsWorking || nowMicros < _restUntilMicros || !(_isSecondDue || (mayPlan && _hasChanged)))
             return;
-        var turn = new Turn(cluster.Meta.View(cluster.Routing.Map), _isSecondDue, mayPlan, _hasChanged);
+        var turn = new Turn(View(), _isSecondDue, mayPlan, _hasChanged);
         (IsWorking, _isSecondDue, _hasChanged) = (true, false, _hasChanged && !mayPlan);
         var known = _proposedMoves;
         cluster.Host.Background.Run(() => Work(turn), failure => Finish(turn, known, failure));
@@ -72,13 +72,24 @@ internal sealed class BalancingLoop(MetadataAccess cluster, ControllerSeams part
             _isStopped = true;
     }
 
+    /// <summary>A node that has exited counts as down only after many seconds, but its connection closes at once.
+    /// </summary>
+    private MetaView View()
+    {
+        var view = cluster.Meta.View(cluster.Routing.Map);
+        return !view.IsLeader ? view : view with
+        {
+            Unreachable = [.. view.Nodes.Select(node => node.Number).Where(node => !cluster.Routing.IsReachable(node))],
+        };
+    }
+
     private void Relieve()
     {
         _saturatedSamples = parts.Balancer.SaturatedSamples;
         if (!cluster.Meta.IsLeader)
             return;
         _isRelieving = true;
-        var (view, known, due) = (cluster.Meta.View(cluster.Routing.Map), _proposedMoves, new List<MetaCommand>());
+        var (view, known, due) = (View(), _proposedMoves, new List<MetaCommand>());
         cluster.Host.Background.Run(
             () => due.AddRange(parts.Balancer.Relieve(view, parts.Clock.MonotonicMicros / 1000, parts.Clock.WallMs)),
             failure =>

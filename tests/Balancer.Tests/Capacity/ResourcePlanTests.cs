@@ -99,6 +99,14 @@ public sealed class ResourcePlanTests
         Assert.Equal(1.5 * sized, Sizing().NodesFor(16_000, null), 6);
     }
 
+    [Fact]
+    public void The_share_of_a_resource_includes_the_overhead_of_the_nodes()
+    {
+        Limit(new(0, 0, 1e8, 0), used: new(0, 0, 7 * ShardBytes, 0));
+
+        Assert.Equal(0.7 / 0.85, Plans(Input())[1].PeakShare, 6);
+    }
+
     [Theory]
     [InlineData(Resource.DiskSpace, 3000)]
     [InlineData(Resource.Network, 1500)]

@@ -61,6 +61,24 @@ public sealed class TenantPlanningTests
         Assert.Equal(250, _cluster.Round.ForecastOf(4)!.At(15, 0.5), tolerance: 1);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(20)]
+    public void A_short_sale_has_its_own_start_and_height_also_without_history(int minutes)
+    {
+        _shopShard = 3;
+        var saleMs = _cluster.WallMs + ((minutes + 5) * 60_000) + 30_000;
+        SetPolicy(profiles: Sale(saleMs, minutes: 1));
+        Run(minutes, rounds: 40);
+        var round = _cluster.Round!;
+        var outlook = round.Decision.Outlooks.Single(one => one.Node.Value == _cluster.State.Shards[3].LeaderNode);
+        Assert.InRange(outlook.BreachMsP50!.Value, saleMs - 1, saleMs + 1);
+        Assert.Equal(250 + 5000, round.ForecastOf(3)!.MedianPieces().Max(piece => piece.Median), tolerance: 300);
+        Assert.InRange(outlook.Median[^1], 0, outlook.Threshold);
+        Assert.Equal(saleMs, round.Tenants[0].Peak!.Value.AtMs);
+        Assert.Equal(5 * UnitsPerOp * 1000, round.Tenants[0].Peak!.Value.Units, tolerance: 100);
+    }
+
     [Fact]
     public async Task A_peak_above_the_maximum_raises_an_alert_and_adds_no_nodes()
     {
@@ -166,8 +184,8 @@ public sealed class TenantPlanningTests
         Assert.InRange(samples, 7 * 256, 2000);
     }
 
-    private static string Sale(long startMs) => string.Create(CultureInfo.InvariantCulture, $$"""
-        { "tenant": "shop", "events": [{ "name": "sale", "minutes": 20, "factor": 5,
+    private static string Sale(long startMs, int minutes = 20) => string.Create(CultureInfo.InvariantCulture, $$"""
+        { "tenant": "shop", "events": [{ "name": "sale", "minutes": {{minutes}}, "factor": 5,
           "start": "{{DateTimeOffset.FromUnixTimeMilliseconds(startMs):s}}Z" }] }
         """);
 

@@ -78,6 +78,9 @@ public sealed record MetaView
     /// <summary>Between all zones. Measured, and not replicated.</summary>
     public IReadOnlyList<MeasuredLink> Links { get; init; } = [];
 
+    /// <summary>The nodes that the controller has lost its connection to. Only the balancer's view has them.</summary>
+    public ImmutableArray<int> Unreachable { get; init; } = [];
+
     public required ModelSet Models { get; init; }
 
     /// <summary>Open ones and the newest that ended, by number.</summary>

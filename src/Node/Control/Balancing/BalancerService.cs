@@ -94,7 +94,7 @@ public sealed class BalancerService(
             known, [.. view.Map.Shards.Select(shard => shard.Id)], _policy.UsageOf, Steps, unixMs);
         var tenants = _tenantRound = _tenants.Plan(view, _policy, views, models.Acting, unixMs);
         round = tenants.Corrections.OfShards(round, tenants.Shards);
-        _entries.Update(view, models.Acting, Steps);
+        _entries.Update(view, models.Acting, Steps, _policy.ClusterUsage);
         _levels.Update(views);
         var policy = _learning.Tune(view, _policy.Policy);
         var snapshot = _demand.Refine(Measure(view, round, policy, nowMonotonicMs, unixMs), nowMonotonicMs);
@@ -248,6 +248,13 @@ public sealed record ControllerRound(
     /// <summary>The past of each resource of each node, since this node became the controller.</summary>
     public IReadOnlyDictionary<(NodeId, Resource), OutlookRecord> Records { get; init; } =
         ImmutableDictionary<(NodeId, Resource), OutlookRecord>.Empty;
+
+    /// <summary>The outlooks as every view shows them; see <see cref="ForecastReach"/>.</summary>
+    public OverloadOutlook[] ShownOutlooks()
+    {
+        var reach = ForecastReach.Seconds(Snapshot.Shards, Snapshot.Policy);
+        return [.. Decision.Outlooks.Select(outlook => outlook.Within(reach, AtMs))];
+    }
 
     public QuantileForecast? ForecastOf(int shard) =>
         Forecasts.Series.FirstOrDefault(series => series.Id.Value == shard)?.Forecast;

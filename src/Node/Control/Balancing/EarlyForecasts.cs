@@ -4,7 +4,7 @@ using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Node.Control.Balancing;
 
-/// <summary>On the controller: forecasts shards that have too little history by the seconds that it has seen.</summary>
+/// <summary>On the controller: forecasts loads that have too little history by the seconds that it has seen.</summary>
 internal sealed class EarlyForecasts(LoadKeeper loads)
 {
     /// <summary>One second is noisy, and demand that hardly changes is told only every ten.</summary>
@@ -28,28 +28,34 @@ internal sealed class EarlyForecasts(LoadKeeper loads)
             {
                 series.Add(answer);
             }
-            else if (SamplesOf(shard, unixMs) is { Length: > 0 } samples)
+            else if (Of(new(SeriesKind.Shard, shard, LoadMeasure.Ops), usageOf(shard), steps, unixMs) is { } early)
             {
-                var (early, parts) = usageOf(shard) is { } usage
-                    ? EarlyForecast.WithUsage(samples, SampleSeconds, steps, usage, unixMs / 1000.0)
-                    : (EarlyForecast.Of(samples, SampleSeconds, steps), []);
-                series.Add(new SeriesForecast(new SeriesId(shard), early, [])
-                {
-                    Parts = parts,
-                    HistoryCount = histories.GetValueOrDefault(shard),
-                    StartUnixMs = unixMs - (long)(early.AgeSeconds * 1000),
-                });
+                series.Add(early with { HistoryCount = histories.GetValueOrDefault(shard) });
             }
         }
         return round with { Series = series };
     }
 
-    private static bool HasAnswer(SeriesForecast series) => series.Forecast.State != ForecastState.NotEnoughHistory;
+    /// <summary>Null if nothing has been measured.</summary>
+    public SeriesForecast? Of(MeasureKey key, KnownUsage? usage, int steps, long unixMs)
+    {
+        if (SamplesOf(key, unixMs) is not { Length: > 0 } samples)
+            return null;
+        var (early, parts) = usage is not null
+            ? EarlyForecast.WithUsage(samples, SampleSeconds, steps, usage, unixMs / 1000.0)
+            : (EarlyForecast.Of(samples, SampleSeconds, steps), []);
+        return new SeriesForecast(new SeriesId(key.Id), early, [])
+        {
+            Parts = parts,
+            StartUnixMs = unixMs - (long)(early.AgeSeconds * 1000),
+        };
+    }
+
+    public static bool HasAnswer(SeriesForecast series) => series.Forecast.State != ForecastState.NotEnoughHistory;
 
     /// <summary>Means of some seconds each, the newest last; one that nobody measured repeats the one before.</summary>
-    private double[] SamplesOf(int shard, long unixMs)
+    private double[] SamplesOf(MeasureKey key, long unixMs)
     {
-        var key = new MeasureKey(SeriesKind.Shard, shard, LoadMeasure.Ops);
         var seconds = loads.Series(key, 1, firstBucket: (unixMs / 1000) - SecondsMax).Values;
         var samples = new List<double>(SecondsMax / SampleSeconds);
         for (var end = seconds.Length % SampleSeconds; end <= seconds.Length; end += SampleSeconds)

@@ -15,14 +15,16 @@ internal sealed class EntryForecasts(DemandSeries shardSeries)
     /// <param name="view">The metadata.</param>
     /// <param name="acting">Lends its methods.</param>
     /// <param name="steps">How far to look ahead.</param>
-    public void Update(MetaView view, DemandForecaster acting, int steps)
+    /// <param name="usage">What profiles say about the whole cluster.</param>
+    public void Update(MetaView view, DemandForecaster acting, int steps, KnownUsage? usage)
     {
         if (_forecaster?.Acting != acting)
             _forecaster = (acting, acting.WithoutRecords());
         SeriesView[] used =
         [
             .. _series.Read(view.Nodes.Select(node => node.Number))
-                .Where(series => series.History.Values.ContainsAnyExcept(0)),
+                .Where(series => series.History.Values.ContainsAnyExcept(0))
+                .Select(series => series with { Usage = usage }),
         ];
         _latest = _forecaster!.Value.Own.Forecast(used, steps).Series.ToDictionary(series => series.Id.Value);
     }

@@ -14,6 +14,8 @@ internal sealed class PolicyInForce
 
     public BalancingPolicy Policy { get; private set; } = BalancingPolicy.Default;
 
+    public KnownUsage? ClusterUsage { get; private set; }
+
     public void Read(MetaView view, BalancingPolicy byDefault)
     {
         var shards = (view.Map.Shards.Length, view.Map.Retired.Count);
@@ -27,6 +29,7 @@ internal sealed class PolicyInForce
             .ToDictionary(shard => shard, shard => KnownUsage.Of(profiles, shard)!);
         _tenantUsages = Policy.AllTenants().ToDictionary(
             tenant => TenantRules.IdOf(tenant.Name), tenant => KnownUsage.OfTenant(Policy.Profiles, tenant.Name));
+        ClusterUsage = KnownUsage.OfCluster(Policy.Profiles);
         _read = now;
     }
 
@@ -41,6 +44,7 @@ internal sealed class PolicyInForce
 
     public SeriesView WithUsage(SeriesView view) => view with { Usage = UsageOf((int)view.Id.Value) };
 
-    public SeriesView WithTenantUsage(SeriesView view) =>
-        view with { Usage = _tenantUsages.GetValueOrDefault((int)view.Id.Value) };
+    public KnownUsage? UsageOfTenant(int tenant) => _tenantUsages.GetValueOrDefault(tenant);
+
+    public SeriesView WithTenantUsage(SeriesView view) => view with { Usage = UsageOfTenant((int)view.Id.Value) };
 }

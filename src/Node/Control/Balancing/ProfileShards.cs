@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using System.Text;
+using System.Text.Json.Nodes;
 using ShardStore.Balancer;
+using ShardStore.Engine;
 using ShardStore.Node.Shards.Routing;
 using ShardStore.Resp;
 
@@ -9,11 +11,16 @@ namespace ShardStore.Node.Control.Balancing;
 /// <summary>Which shards the usage profiles of a policy are about on a given map.</summary>
 internal static class ProfileShards
 {
-    /// <summary>The profiles with the shard of its slot in place of every tag, and with the successors of
-    /// every retired shard. Where a merge has made profiles contradict each other, the first one applies.</summary>
+    /// <summary>The profiles with present shards in place of every tag, every retired shard and the whole cluster.
+    /// Where a merge has made profiles contradict each other, the first one applies.</summary>
     public static ImmutableArray<UsageProfile> Resolve(ImmutableArray<UsageProfile> profiles, ShardMap map)
     {
-        var resolved = OnShardsOf(profiles, map);
+        ImmutableArray<UsageProfile> resolved =
+        [
+            .. OnShardsOf(profiles, map).Select(profile => profile.Cluster
+                ? profile with { Cluster = false, Shards = [.. map.Shards.Select(shard => shard.Id)] }
+                : profile),
+        ];
         return map.Retired.IsEmpty ? resolved : WithoutContradictions(resolved);
     }
 
@@ -40,6 +47,23 @@ internal static class ProfileShards
         }
         if (!map.Shards.IsEmpty)
             ProfileChecks.Check(OnShardsOf(profiles, map.Retired.IsEmpty ? map : WithoutMerges(map)));
+    }
+
+    /// <summary>The policy to store in a cluster of that <see cref="CommandLevel"/>. Release 1.5.0 cannot read the
+    /// field <c>cluster</c>, even if it is false.</summary>
+    /// <exception cref="PolicyException">A profile names the whole cluster too early.</exception>
+    public static string ForLevel(int level, string json)
+    {
+        if (Features.ClusterProfiles.IsEnabledAt(level))
+            return json;
+        var (document, isChanged) = (PolicyDocument.ReadObject(json), false);
+        foreach (var profile in (document["profiles"] as JsonArray ?? []).OfType<JsonObject>())
+        {
+            if (profile["cluster"] is { } field && field.GetValue<bool>())
+                throw new PolicyException(field.GetPath(), CommandLevel.Requirement(Features.ClusterProfiles.Level));
+            isChanged |= profile.Remove("cluster");
+        }
+        return isChanged ? document.ToJsonString() : json;
     }
 
     private static ImmutableArray<UsageProfile> OnShardsOf(ImmutableArray<UsageProfile> profiles, ShardMap map) =>

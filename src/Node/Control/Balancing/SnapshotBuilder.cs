@@ -83,7 +83,8 @@ public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads
                     Region = regions.Of(node.Zone),
                     InMaintenance = node.IsInMaintenance(unixMs),
                     SilentSeconds = SilentMs(node.Number, nowMonotonicMs) / 1000.0,
-                    IsUnstable = telemetry.Health.ProbationOf(node.Number, nowMonotonicMs) is not null,
+                    IsUnstable = telemetry.Health.ProbationOf(node.Number, nowMonotonicMs) is not null
+                        || view.Unreachable.Contains(node.Number),
                 },
                 node.Limits, policy.Limits.TargetFillMax)).Select(_storage.Complete)],
             Shards = [.. view.Map.Shards.Select(shard => view.IsLeader ? SmoothedOf(shard) : ShardOf(shard))
@@ -146,7 +147,7 @@ public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads
                 IsLeaving = now.IsLeaving,
                 IsStarting = now.IsStarting,
                 InMaintenance = record.IsInMaintenance(unixMs),
-                IsUnstable = known.IsUnstable || isOutdated,
+                IsUnstable = known.IsUnstable || isOutdated || view.Unreachable.Contains(record.Number),
                 UnservedShare = isOutdated ? 0 : now.UnservedShare,
                 Entry = now.Entry,
                 Utilization = known.Utilization with { Cpu = now.Utilization.Cpu },

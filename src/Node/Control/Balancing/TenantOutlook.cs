@@ -6,7 +6,7 @@ namespace ShardStore.Node.Control.Balancing;
 /// <summary>What the controller expects of a tenant. Times are Unix milliseconds.</summary>
 public sealed record TenantOutlook(TenantRules Rules)
 {
-    /// <summary>In units per second. Null before the first step of its history.</summary>
+    /// <summary>In units per second. Null before its first step, unless it has profiles.</summary>
     public SeriesForecast? Demand { get; init; }
 
     /// <summary>The highest median of the demand within the policy's horizon.</summary>
@@ -28,21 +28,22 @@ public sealed record TenantOutlook(TenantRules Rules)
 
     internal static TenantOutlook Of(TenantLoad tenant, long unixMs, double horizonMinutes)
     {
-        if (tenant.Forecasts?.Demand is not var (series, result))
+        if (tenant.DemandForecast is not { } result)
             return new TenantOutlook(tenant.Rules);
-        var (forecast, unitsMax) = (result.Forecast, tenant.Rules.UnitsMax);
-        var steps = Enumerable.Range(0, forecast.Steps)
-            .Select(step => (
-                Units: forecast.At(step + 1, 0.5),
-                AtMs: Math.Max(unixMs, result.StartUnixMs + (long)(1000 * step * forecast.StepSeconds))))
+        var pieces = result.Forecast.MedianPieces().ToArray();
+        var steps = pieces.Where((piece, index) => index == pieces.Length - 1 || MsOf(piece.To) > unixMs)
+            .Select(piece => (Units: piece.Median, AtMs: Math.Max(unixMs, MsOf(piece.From))))
             .Where((step, index) => index == 0 || step.AtMs <= unixMs + (60_000 * horizonMinutes)).ToArray();
-        var isBelow = unitsMax > 0 && Math.Max(tenant.Demand, series.History.Values[^1]) <= unitsMax;
+        var (unitsMax, last) = (tenant.Rules.UnitsMax, tenant.Forecasts?.Demand.History.History.Values[^1] ?? 0);
+        var isBelow = unitsMax > 0 && Math.Max(tenant.Demand, last) <= unitsMax;
         return new TenantOutlook(tenant.Rules)
         {
             Demand = result,
             Peak = steps.MaxBy(step => step.Units),
             UnitsMaxAtMs = steps.Where(step => isBelow && step.Units > unitsMax).Min(step => (long?)step.AtMs),
         };
+
+        long MsOf(double seconds) => result.StartUnixMs + (long)Math.Round(1000 * seconds);
     }
 
     /// <summary>The trend that reaches the quota first counts, or else the longest one. Growth that a profile states,

@@ -66,6 +66,7 @@ internal sealed class TenantPlanning(LoadKeeper loads, DemandSeries shardSeries)
             {
                 IsMeasured = present is not null,
                 Forecasts = forecasts.GetValueOrDefault(id),
+                Early = Early(id, forecasts.GetValueOrDefault(id), policy.UsageOfTenant(id), unixMs),
             });
             var outlook = TenantOutlook.Of(all[^1], unixMs, policy.Policy.Triggers.HorizonMinutes) with
             {
@@ -100,6 +101,17 @@ internal sealed class TenantPlanning(LoadKeeper loads, DemandSeries shardSeries)
                     .Select(series => (policy.WithTenantUsage(series), served[series.Id])),
             ],
             _forecaster!.Value.Own);
+    }
+
+    private (SeriesForecast, SeriesForecast)? Early(int tenant, TenantForecasts? known, KnownUsage? usage, long unixMs)
+    {
+        if (usage is null || (known is not null && EarlyForecasts.HasAnswer(known.Demand.Result)))
+            return null;
+        return (Of(LoadMetric.DemandUnitsPerSecond, usage), Of(LoadMetric.ServedUnitsPerSecond, null))
+            is ({ } demand, { } served) ? (demand, served) : null;
+
+        SeriesForecast? Of(LoadMetric metric, KnownUsage? its) => new EarlyForecasts(loads).Of(
+            new MeasureKey(SeriesKind.Tenant, tenant, new LoadMeasure(metric)), its, ForecastLevels.StepsMax, unixMs);
     }
 
     /// <summary>The ratio over the present and the last season, as far as the tenants' history goes back.</summary>

@@ -100,7 +100,7 @@ internal sealed class PolicyEndpoints(AdminContext context)
                 throw new PolicyException("$.scaling.mode", $"automatic needs a provider; {ScaleProviders.Advice}");
             json = PolicyCompatibility.For(reading.View.Level, json);
             TopologyNames.Check(reading, policy.Topology);
-            return json;
+            return ProfileShards.ForLevel(reading.View.Level, json);
         }
         catch (PolicyException problem)
         {

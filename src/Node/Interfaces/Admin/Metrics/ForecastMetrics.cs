@@ -20,7 +20,7 @@ internal static class ForecastMetrics
     {
         if (round is null)
             return;
-        var outlooks = round.Decision.Outlooks.Select(outlook => (reading.NameOf(outlook.Node.Value), outlook))
+        var outlooks = round.ShownOutlooks().Select(outlook => (reading.NameOf(outlook.Node.Value), outlook))
             .ToArray();
         var level = PrometheusText.Number(
             Math.Max(OverloadOutlook.HighLevelMin, round.Snapshot.Policy.Triggers.ActQuantile));

@@ -8,14 +8,21 @@ namespace ShardStore.Node.Interfaces.Admin.Views;
 /// <summary>The outlook of each node, for people and programs.</summary>
 internal static class NodeForecastViews
 {
-    public static IReadOnlyList<NodeForecastView> All(ClusterReading reading, ControllerRound round) =>
-        [.. reading.View.Nodes.OrderBy(node => node.Number)
-            .Select(node => One(reading, round, node)).OfType<NodeForecastView>()];
+    public static IReadOnlyList<NodeForecastView> All(ClusterReading reading, ControllerRound round)
+    {
+        var outlooks = round.ShownOutlooks();
+        return [.. reading.View.Nodes.OrderBy(node => node.Number)
+            .Select(node => Of(reading, round, node, outlooks)).OfType<NodeForecastView>()];
+    }
 
     /// <summary>Null while the controller knows no load of the node.</summary>
-    public static NodeForecastView? One(ClusterReading reading, ControllerRound round, NodeRecord node)
+    public static NodeForecastView? One(ClusterReading reading, ControllerRound round, NodeRecord node) =>
+        Of(reading, round, node, round.ShownOutlooks());
+
+    private static NodeForecastView? Of(
+        ClusterReading reading, ControllerRound round, NodeRecord node, OverloadOutlook[] outlooks)
     {
-        var outlook = round.Decision.Outlooks.FirstOrDefault(outlook => outlook.Node.Value == node.Number);
+        var outlook = outlooks.FirstOrDefault(outlook => outlook.Node.Value == node.Number);
         var load = round.Snapshot.Nodes.FirstOrDefault(load => load.Id.Value == node.Number);
         if (outlook is null || load is null)
             return null;

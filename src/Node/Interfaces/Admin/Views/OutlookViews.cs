@@ -15,7 +15,7 @@ internal static class OutlookViews
     {
         if (OfDisks(reading) is { } full)
             return full;
-        var outlooks = round.Decision.Outlooks.Where(node => !reading.IsDown(node.Node.Value))
+        var outlooks = round.ShownOutlooks().Where(node => !reading.IsDown(node.Node.Value))
             .Select(node => node.Worst).ToArray();
         var late = outlooks.Where(IsEndangered).OrderBy(node => FromMs(node) ?? 0)
             .ThenByDescending(node => node.CurrentFraction).ToArray();
