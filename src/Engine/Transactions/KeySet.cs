@@ -35,7 +35,7 @@ public sealed class KeySet
         var isFound = t_isFound ??= new();
         isFound.Value = false;
         ShardCommands.VisitKeys(request.Spec, arguments, (Set: this, IsFound: isFound),
-            static (state, _, key) => state.IsFound.Value |= state.Set.Contains(key));
+            static (state, _, key) => state.IsFound.Value = state.IsFound.Value || state.Set.Contains(key));
         return isFound.Value;
     }
 }

@@ -35,6 +35,16 @@ public sealed class CrossShardTests(StandaloneNodes nodes)
         Assert.Single(expected, reply => reply.StartsWith('-'));
     }
 
+    /// <summary>Each shard needs more than one turn of its loop to check so many keys against its locks.</summary>
+    [Fact]
+    public async Task A_command_with_very_many_keys_is_answered()
+    {
+        var keys = Enumerable.Range(0, 250_000).SelectMany(i => (string[])[$"{{a}}{i}", $"{{b}}{i}"]);
+        using var client = await nodes.ConnectToEmptyAsync();
+        client.Call("mset {a}7 1 {b}7 1");
+        Assert.Equal(":2", client.Call([.. keys.Prepend("del").Select(System.Text.Encoding.ASCII.GetBytes)]));
+    }
+
     [Fact]
     public async Task Scripts_transactions_and_sorting_reach_all_keys()
     {

@@ -11,6 +11,8 @@ public sealed class ClientRequest : Invocation
     /// <summary>The largest command must fit into one message between nodes.</summary>
     public const int BytesMax = 30 << 20;
 
+    private const int QuickBytesMax = 16 << 10;
+
     private const int Idle = 0;
     private const int Pending = 1;
     private const int Done = 2;
@@ -64,6 +66,10 @@ public sealed class ClientRequest : Invocation
 
     /// <summary>What its connection has last counted for it.</summary>
     internal long CountedBytes { get; set; }
+
+    /// <summary>Checking its keys against the locks may use up a turn, so it needs time left only before that check.
+    /// It would otherwise repeat the check in every turn, and never start.</summary>
+    internal bool MayFillTurn => Arguments.ByteCount > QuickBytesMax && (!IsWrite || Script is not null);
 
     internal string SizeRefusal => $"ERR command of {PayloadBytes} bytes exceeds the limit of {BytesMax}";
 

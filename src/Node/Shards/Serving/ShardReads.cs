@@ -27,7 +27,7 @@ internal sealed class ShardReads(
         _leased.NoteRead();
         if (group.Applier.IsBusy || !MayRead)
             return WaitReason.Apply;
-        if (loop.IsOutOfTime)
+        if (loop.IsOutOfTime && !request.MayFillTurn)
             return WaitReason.Turn;
         var result = TryReadQuickly(request);
         if (result == LeasedRead.Slow && _isReadingLarge)

@@ -67,6 +67,8 @@ internal sealed class ShardRequests
             && Group.CopyOut?.MustNotRestart == true;
         if (queue.NeedsPause || wouldRestartCopy || !_loop.Clock.IsSettled)
             return WaitReason.Leader;
+        if (request.MayFillTurn && _loop.IsOutOfTime)
+            return WaitReason.Turn;
         Cold.Fetch(request);
         // A new leader knows all intents only once it has applied an entry of its term.
         var isLeader = Group.Raft.Role == RaftRole.Leader;

@@ -41,7 +41,7 @@ internal sealed class ShardScripts(
     {
         _progress = null;
         // The requests after the last script need not run twice. A read may have occupied the store in this turn.
-        var mayRun = proposals.IsLogApplied && !loop.IsOutOfTime;
+        var mayRun = proposals.IsLogApplied && (!loop.IsOutOfTime || batch.Requests[0].MayFillTurn);
         Shorten(batch, mayRun ? batch.Requests.FindLastIndex(static request => request.Script is not null) + 1 : 0);
         if (mayRun)
             Start(batch, ScriptBudget.Short);
