@@ -16,6 +16,11 @@ internal sealed class ExpiryIndex(int pageBytes)
     private readonly List<Page?> _pages = [];
     private long _firstPage;
 
+    /// <summary>Where the last search stopped early. If each began at the start, it would keep reading the first
+    /// blocks for a few keys each, and never reach the others. This way, a backlog makes each read yield more keys.
+    /// </summary>
+    private long _resumeAddress;
+
     /// <summary>No record expires before this time. Unit: Unix milliseconds.</summary>
     public long EarliestMs { get; private set; } = Never;
 
@@ -45,17 +50,23 @@ internal sealed class ExpiryIndex(int pageBytes)
         if (EarliestMs > nowMs)
             return false;
         using Search search = new(log, nowMs, keysMax, visitor);
-        long earliestMs = Never;
-        for (int place = 0; place < _pages.Count; place++)
-        {
-            if (_pages[place] is not { } page)
-                continue;
-            if (page.EarliestMs <= nowMs && !search.IsExhausted)
-                search.Visit(page, (_firstPage + place) * pageBytes);
-            earliestMs = Math.Min(earliestMs, page.EarliestMs);
-        }
-        EarliestMs = earliestMs;
+        Visit(search, _resumeAddress, until: long.MaxValue);
+        Visit(search, from: 0, _resumeAddress);
+        _resumeAddress = search.IsExhausted ? search.NextAddress : 0;
+        EarliestMs = Never;
+        foreach (Page? page in _pages)
+            EarliestMs = Math.Min(EarliestMs, page?.EarliestMs ?? Never);
         return search.IsExhausted;
+    }
+
+    private void Visit(Search search, long from, long until)
+    {
+        long end = Math.Min(_firstPage + _pages.Count, (until / pageBytes) + 1);
+        for (long number = Math.Max(_firstPage, from / pageBytes); number < end && !search.IsExhausted; number++)
+        {
+            if (_pages[(int)(number - _firstPage)] is { } page)
+                search.Visit(page, number * pageBytes, from, until);
+        }
     }
 
     private Page PageAt(long number)
@@ -95,20 +106,29 @@ internal sealed class ExpiryIndex(int pageBytes)
 
         public bool IsExhausted => keysMax < int.MaxValue && (_work >= WorkMax || _keys >= keysMax);
 
-        public void Visit(Page page, long address)
+        /// <summary>The block after the last one that was visited.</summary>
+        public long NextAddress { get; private set; }
+
+        public void Visit(Page page, long address, long from, long until)
         {
+            if (page.EarliestMs > nowMs)
+                return;
             for (int block = 0; block < page.TimesMs.Length && !IsExhausted; block++, address += BlockBytes)
             {
-                if (page.TimesMs[block] <= nowMs)
-                    page.TimesMs[block] = VisitBlock(address + page.FirstOffsets[block], address + BlockBytes);
+                ref long timeMs = ref page.TimesMs[block];
+                if (timeMs > nowMs || address < from || address >= until)
+                    continue;
+                NextAddress = address + BlockBytes;
+                timeMs = VisitBlock(address + page.FirstOffsets[block], NextAddress, timeMs);
             }
             page.EarliestMs = page.TimesMs.Min();
         }
 
         public void Dispose() => _raw.Dispose();
 
-        /// <summary>Returns the block's new time. An expired record counts until it has been deleted.</summary>
-        private long VisitBlock(long from, long until)
+        /// <summary>Returns the block's new time. An expired record counts until it has been deleted, so one
+        /// that expired before the block's time is gone, and needs no lookup.</summary>
+        private long VisitBlock(long from, long until, long blockMs)
         {
             long earliestMs = Never;
             long address = Math.Max(from, log.BeginAddress);
@@ -117,7 +137,7 @@ internal sealed class ExpiryIndex(int pageBytes)
             for (; address < until && _raw.TryRead(address, out RawRecord record); address += record.Bytes)
             {
                 long expireAtMs = record.ExpireAtMs;
-                if (expireAtMs == 0 || (expireAtMs <= nowMs && !log.IsNewest(record)))
+                if (expireAtMs == 0 || expireAtMs < blockMs || (expireAtMs <= nowMs && !log.IsNewest(record)))
                     continue;
                 earliestMs = Math.Min(earliestMs, expireAtMs);
                 if (expireAtMs > nowMs || _keys++ >= keysMax)

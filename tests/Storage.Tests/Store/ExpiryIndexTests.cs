@@ -55,6 +55,31 @@ public sealed class ExpiryIndexTests : StoreTestBase
         store.Dispose();
     }
 
+    [Fact]
+    public void Keys_on_disk_that_expire_in_random_order_are_found_without_a_backlog_or_repeated_lookups()
+    {
+        const int keys = 100_000;
+        Random random = TestSeed.NewRandom();
+        using FasterKeyValueStore store = (FasterKeyValueStore)_engine.Create(PathOf("a"));
+        for (int key = 0; key < keys; key++)
+            Fill(store, key..(key + 1), 16, expireAtMs: 1 + random.Next(200));
+        store.Checkpoint(1);
+        Assert.False(store.IsInMemory);
+
+        long lookups = 0;
+        for (long nowMs = 1; nowMs <= 200; nowMs++)
+        {
+            List<int> found = [];
+            long before = store.Operations;
+            store.FindExpired(nowMs, 4000, new CollectingVisitor(key => found.Add(NumberOf(key))));
+            lookups += store.Operations - before;
+            found.ForEach(key => Delete(store, key..(key + 1)));
+        }
+
+        Assert.InRange(store.KeyCount, 0, keys / 5);
+        Assert.InRange(lookups, 0, keys * 5 / 4);
+    }
+
     private static List<int> DeleteExpired(IKeyValueStore store, long nowMs)
     {
         List<int> deleted = [];
