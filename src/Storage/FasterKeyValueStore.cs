@@ -11,6 +11,10 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
 {
     private const int ReadAheadBytesMax = 16 << 10;
 
+    /// <summary>Reading the records of one bucket of the index takes about as long as this much of the log in order.
+    /// </summary>
+    private const int LogBytesPerBucketRead = 32 << 10;
+
     // Deleting this much takes about as long as the files, syncs and tables of a new log.
     private const int ClearedInPlaceRecordsMax = 4096;
     private const int ClearedInPlaceColdRecordsMax = 256;
@@ -73,6 +77,9 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
 
     /// <inheritdoc cref="KeyScanner.Examined"/>
     internal long ExaminedRecords => _keys.Examined;
+
+    /// <inheritdoc cref="ShardLog.Operations"/>
+    internal long Operations => _log.Operations;
 
     /// <summary>Null until the first swap. Any thread.</summary>
     internal DatabaseMap? Map => _map;
@@ -150,7 +157,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         ShardLog log = ShardLog.Create(directory, generation, shape, _budget);
         ShardRecords records = new(log, default, new long[Databases.CountMax]);
         if (_records.Counters.RecordCount > KeyCount)
-            _scanner.CopyTo(records, KeySpace.Session);
+            CopySessionsTo(records);
         Invariant.Check(records.Counters.KeyCount == 0, "no key survives the clearing of a store");
         _log.Readers.CloseAll();
         _map = null;
@@ -327,6 +334,24 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         _maintenance = new LogMaintenance(log, _budget, records.Sizes, _space, _sealer);
         _space.Count(log);
         _checkpointed = (log.BeginAddress, log.TailAddress);
+    }
+
+    /// <summary>The index leads to the sessions, unless the log is so short that reading all of it is cheaper.
+    /// </summary>
+    private void CopySessionsTo(ShardRecords target)
+    {
+        long bucketsMax = (_log.TailAddress - _log.BeginAddress) / LogBytesPerBucketRead;
+        if (_log.Index.BucketsOf(KeySpace.Session)?.HasAtMost(bucketsMax) == false)
+        {
+            _scanner.CopyTo(target, KeySpace.Session);
+            return;
+        }
+        RecordBuffer record = new();
+        foreach (var (key, sequence) in FoundRecords.In(this, KeySpace.Session))
+        {
+            Invariant.Check(_records.TryRead(KeySpace.Session, key, record), "a listed record can be read");
+            target.Put(new RecordStamp(KeySpace.Session, sequence, record.ExpireAtMs), key, record.Value);
+        }
     }
 
     /// <summary>Frees what neither the newest checkpoint nor a snapshot needs. A checkpoint in progress may need more,

@@ -67,6 +67,7 @@ public sealed class CommandCostTests
         shard.Write("expire k 200");
 
         Assert.InRange(CostOf(shard, ["expire", "k", "300"]), 1, 2048);
+        Assert.InRange(CostOf(shard, ["persist", "k"]), 1, 2048);
     }
 
     private static void AssertGrowing(Action<Replicas, int> fill, string expected)

@@ -91,6 +91,27 @@ public sealed class SmallFlushTests : StoreTestBase
         Assert.Equal(5000, store.KeyCount);
     }
 
+    [Fact]
+    public void A_new_log_gets_the_sessions_without_reading_the_keys()
+    {
+        using FasterKeyValueStore store = (FasterKeyValueStore)_engine.Create(PathOf("a"));
+        Fill(store, ..1000, 4000);
+        store.Put(KeySpace.Page, "page"u8, "v"u8, 0, 1);
+        store.Put(KeySpace.Session, "s"u8, new byte[70_000], expireAtMs: 9, sequence: 5);
+        Fill(store, 1000..2000, 4000);
+        store.Checkpoint(1);
+        // A walk through the log would begin with these bytes, and fail.
+        string first = Directory.GetFiles(PathOf("a"), "log.00000000", SearchOption.AllDirectories).Single();
+        using (FileStream file = new(first, FileMode.Open, FileAccess.Write, FileShare.ReadWrite))
+            file.Write(new byte[8192]);
+
+        store.Clear(6);
+
+        Assert.True(store.TryRead(KeySpace.Session, "s"u8, Buffer));
+        Assert.Equal((70_000, 9, 5UL), (Buffer.Length, Buffer.ExpireAtMs, Buffer.Sequence));
+        Assert.Equal((1, store.ContentHash), (store.CountByScan(), store.ComputeContentHash()));
+    }
+
     private static int Drop(IKeyValueStore store, KeySpace space, byte[] key)
     {
         Assert.True(store.Delete(space, key, 1));
