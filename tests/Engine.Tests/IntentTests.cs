@@ -269,6 +269,31 @@ public sealed class IntentTests
         Assert.StartsWith("ERR a request across shards may change at most 64 MiB", _run.Refusal);
     }
 
+    [Theory]
+    [InlineData("copy k other")]
+    [InlineData("rename k other")]
+    public void A_value_that_is_too_large_to_copy_is_rejected_before_its_pages_are_fetched(string line)
+    {
+        FillHash(megabytes: 65);
+        Assert.InRange(Execute(line).Sum(), 1, 16 << 10);
+        Assert.Contains("at most 64 MiB with the memory of the smallest node, but the value has 66 MiB", _run.Refusal);
+    }
+
+    [Fact]
+    public void A_copy_fetches_long_values_a_few_at_a_time()
+    {
+        FillHash(megabytes: 24);
+        Assert.InRange(Execute("copy k other").Max(), 1 << 20, 18 << 20);
+        Assert.Equal(Yes, Validate(StepKind.Prepare));
+        Assert.Equal((Yes, ":24"), (Call($"shardstore.commit {Id} {_nowMs}"), Call("hlen other")));
+    }
+
+    private void FillHash(int megabytes)
+    {
+        for (var field = 0; field < megabytes; field++)
+            Call($"hset k {field} {new string('v', 1 << 20)}");
+    }
+
     private static Invocation Request(string line)
     {
         var request = new Invocation { Level = CommandLevel.Current };

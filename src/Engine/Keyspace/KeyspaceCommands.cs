@@ -136,6 +136,7 @@ internal static class KeyspaceCommands
         var value = context.Keys.ReadRange(from, ValueRange.All);
         using var selection = context.Keys.Select(target);
         var record = context.Keys.Record;
+        context.Keys.Transaction?.CheckCopy(record.StoredBytes);
         if (record.Type == KeyType.String)
         {
             context.Keys.Replace(to, value, record.ExpireAtMs);

@@ -67,6 +67,11 @@ internal static class FetchCommand
 
     private static void WriteValue(ShardContext context, ReadOnlySpan<byte> value)
     {
+        if (value.Length > context.Reply.BytesMax)
+        {
+            context.Refuse(TransactionRun.Exceeded($"read at most {context.Reply.BytesMax >> 20} MiB with the memory "
+                + $"of the smallest node, but the value has {TransactionRun.MebibytesOf(value.Length)} MiB"));
+        }
         context.Reply.Number(value.Length);
         context.Reply.WriteRaw(value);
         context.CheckReply();

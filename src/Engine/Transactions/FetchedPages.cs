@@ -4,8 +4,9 @@ namespace ShardStore.Engine;
 /// with its collection's head, whose unchanged version shows that all pages fit together.</summary>
 internal sealed class FetchedPages
 {
-    /// <summary>A fetch keeps its shard busy, so one that guesses returns about 8 MiB at most.</summary>
+    // A fetch keeps its shard busy, so one that guesses returns only so much on each side of the missing page.
     private const long RadiusMax = 4096;
+    private const long RadiusBytesMax = 8 << 20;
 
     private readonly Dictionary<(CollectionId Id, long Number), ReadOnlyMemory<byte>> _pages = [];
     private readonly Dictionary<CollectionId, (FetchedKey Key, long LastNumber)> _heads = [];
@@ -40,9 +41,12 @@ internal sealed class FetchedPages
     /// neighboring pages are fetched with the missing one.</summary>
     public void WantAround(CollectionId id, long number, int command, bool readsAll)
     {
-        var radius = readsAll ? RadiusMax : _radii.GetValueOrDefault((id, command));
-        _radii[(id, command)] = Math.Min(RadiusMax, (3 * radius) + 1);
-        var end = Math.Min(number + radius, _heads[id].LastNumber);
+        var (head, lastNumber) = _heads[id];
+        var meanBytes = 1 + (Collection.PageBytesOf(head.Value.Span) / lastNumber);
+        var radiusMax = Math.Min(RadiusMax, RadiusBytesMax / meanBytes);
+        var radius = readsAll ? radiusMax : _radii.GetValueOrDefault((id, command));
+        _radii[(id, command)] = Math.Min(radiusMax, (3 * radius) + 1);
+        var end = Math.Min(number + radius, lastNumber);
         for (var next = Math.Max(1, number - radius); next <= end; next++)
         {
             var first = next;

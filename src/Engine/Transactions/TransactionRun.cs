@@ -74,6 +74,10 @@ public sealed class TransactionRun : IKeyEvents, ILuaSpeculation
 
     private Keyspace Keys => _context.Keys;
 
+    private int ChangedBytesMax => Math.Max(ChangedBytesMin, _context.MemoryBytesMax);
+
+    private string ChangeLimit => $"change at most {ChangedBytesMax >> 20} MiB with the memory of the smallest node";
+
     public static string Exceeded(string limit) =>
         $"ERR a request across shards may {limit}; no changes were made. Use smaller requests, or one hash tag";
 
@@ -121,6 +125,16 @@ public sealed class TransactionRun : IKeyEvents, ILuaSpeculation
 
     void IKeyEvents.NotifyExpired(int database, ReadOnlySpan<byte> key) =>
         Notify(database, KeyEventKinds.Expired, "expired"u8, key);
+
+    /// <summary>Rounds up, so that a size above a limit never looks equal to it.</summary>
+    internal static long MebibytesOf(long bytes) => (bytes + (1 << 20) - 1) >> 20;
+
+    /// <summary>Rejects the copy of a value that is too large, before any of its pages is fetched.</summary>
+    internal void CheckCopy(long bytes)
+    {
+        if (bytes > ChangedBytesMax)
+            _context.Refuse(Exceeded($"{ChangeLimit}, but the value has {MebibytesOf(bytes)} MiB"));
+    }
 
     internal void OnAbandoned(CollectionId id, long bytes) => _abandonedBytes[id] = bytes;
 
@@ -208,9 +222,8 @@ public sealed class TransactionRun : IKeyEvents, ILuaSpeculation
     private void CheckWrite(int bytes)
     {
         _context.ScriptRun?.Writes.OnBuffered(bytes);
-        var bytesMax = Math.Max(ChangedBytesMin, _context.MemoryBytesMax);
-        if (Keys.Buffer.PendingBytes > bytesMax)
-            _context.Refuse(Exceeded($"change at most {bytesMax >> 20} MiB with the memory of the smallest node"));
+        if (Keys.Buffer.PendingBytes > ChangedBytesMax)
+            _context.Refuse(Exceeded(ChangeLimit));
     }
 
     private void Broadcast(DatabaseChange change)
