@@ -23,6 +23,8 @@ public sealed class FasterStoreEngine(StoreOptions options) : IStoreEngine
     {
     }
 
+    public double IndexShare => _budget.IndexShare;
+
     /// <summary>The memory that counts against <see cref="StoreOptions.TotalMemoryBytes"/>.</summary>
     internal long UsedMemoryBytes => _budget.UsedBytes;
 

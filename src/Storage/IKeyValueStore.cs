@@ -236,6 +236,10 @@ public interface ISnapshotReceiver : IDisposable
 /// over the same file system as its log.</summary>
 public interface IStoreEngine
 {
+    /// <summary>The share of the stores' memory that their indexes need, which cannot be evicted. It includes the
+    /// larger table of each index that grows with a quarter more keys, so it may exceed 1. Any thread.</summary>
+    double IndexShare => 0;
+
     /// <summary>An empty store in a directory that does not exist yet.</summary>
     IKeyValueStore Create(string directory);
 

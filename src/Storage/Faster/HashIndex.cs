@@ -53,10 +53,17 @@ internal sealed unsafe class HashIndex
 
     public long TableBytes { get; }
     public long Buckets => TableBytes / BucketBytes;
-    public long Bytes => TableBytes + ((long)_allocated() * BucketBytes);
+    public long Bytes => TableBytes - UnpopulatedBytes + ((long)_allocated() * BucketBytes);
+
+    /// <summary>The end of the table that <see cref="Populate"/> has yet to make resident. It takes no memory.
+    /// </summary>
+    public long UnpopulatedBytes { get; set; }
 
     /// <summary>An eighth of the buckets overflow at about five entries per bucket.</summary>
     public bool IsCrowded => _allocated() > Buckets / 8;
+
+    /// <summary>A twentieth do so at about four, so at most a quarter more keys make the index grow.</summary>
+    public bool IsNearlyCrowded => _allocated() > Buckets / 20;
 
     public static long HashOf(ReadOnlySpan<byte> storedKey)
     {
@@ -67,6 +74,13 @@ internal sealed unsafe class HashIndex
     /// <summary>Before a whole log is added. Page faults and TLB misses would otherwise take most of that time.
     /// </summary>
     public void PrepareToFill() => _memory.PreferHugePages(TableBytes);
+
+    public void Populate(long bytes)
+    {
+        bytes = Math.Min(bytes, UnpopulatedBytes);
+        _memory.Populate(TableBytes - UnpopulatedBytes, bytes);
+        UnpopulatedBytes -= bytes;
+    }
 
     public long BucketOf(long hash) => hash & (Buckets - 1);
 
@@ -208,9 +222,18 @@ internal sealed unsafe class HashIndex
     public void Release()
     {
         if (TableBytes < BlockBytes)
-            _memory.Clear();
+            Clear();
         else
-            ThreadPool.QueueUserWorkItem(static memory => memory.Clear(), _memory, preferLocal: false);
+            ThreadPool.QueueUserWorkItem(static index => index.Clear(), this, preferLocal: false);
+    }
+
+    /// <summary>The blocks on the heap would stay resident until the garbage collector needs their room.</summary>
+    private void Clear()
+    {
+        _memory.Clear();
+        for (int block = MappedBlocks; block < _blocks.Length && _blocks[block] != 0; block++)
+            LibC.GiveBack(_blocks[block], BlockBytes);
+        GC.KeepAlive(this);
     }
 
     private long* Bucket(long number) => (long*)(_memory.Address + (number * BucketBytes));

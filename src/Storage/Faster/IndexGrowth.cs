@@ -24,7 +24,16 @@ internal sealed class IndexGrowth(ShardLog log)
             long bytes = log.Index.TableBytes;
             log.NextIndex = next = new HashIndex(
                 bytes < _expectedBytes ? _expectedBytes : bytes * (bytes < SmallBytes ? 4 : 2));
+            next.UnpopulatedBytes = bytes < _expectedBytes || bytes < SmallBytes ? 0 : next.TableBytes;
             _position = 0;
+        }
+        // The first pages of the log would touch the whole table, with a page fault for each record, and faster than
+        // the stores can evict their pages to make room for it.
+        if (next.UnpopulatedBytes > 0)
+        {
+            next.Populate(log.Shape.PageBytes);
+            log.Memory.Count();
+            return;
         }
         // Whatever compaction has removed in the meantime was either dead or has moved to the end.
         _position = Math.Max(_position, log.BeginAddress);

@@ -19,6 +19,10 @@ internal sealed class LogMaintenance(
     private const int IndexedPerByte = 8;
     private const int StepsPerWriteMax = 4;
 
+    /// <summary>Bytes written during a checkpoint that each later byte also pays for. Paying for all of them at once
+    /// would make the next few requests wait for hundreds of steps.</summary>
+    private const int DeferredPerByte = 2;
+
     private readonly LogCompactor _compactor = new(log, budget, sizes);
     private readonly IndexGrowth _growth = new(log);
     private long _tailSeen = log.TailAddress;
@@ -28,6 +32,7 @@ internal sealed class LogMaintenance(
     private long _lowEnd;
     private long _compactionOwed;
     private long _indexingOwed;
+    private long _deferredBytes;
 
     /// <summary>The end of the log after the last write. Without writes, no record is compacted twice.</summary>
     private long _passEnd = log.TailAddress;
@@ -38,8 +43,10 @@ internal sealed class LogMaintenance(
         long written = log.TailAddress - _tailSeen;
         if (written != 0)
         {
-            _compactionOwed += written * CompactedPerByte;
-            _indexingOwed += written * IndexedPerByte;
+            long deferred = Math.Min(_deferredBytes, written * DeferredPerByte);
+            _deferredBytes -= deferred;
+            _compactionOwed += (written + deferred) * CompactedPerByte;
+            _indexingOwed += (written + deferred) * IndexedPerByte;
             Compact(counters);
             Index();
         }
@@ -68,6 +75,8 @@ internal sealed class LogMaintenance(
         _checkpointedBegin = log.BeginAddress;
         if (log.TailAddress - _tailSeen > 2 * LogDevice.Sector)
             _passEnd = log.TailAddress;
+        _deferredBytes += log.TailAddress - _tailSeen;
+        _tailSeen = log.TailAddress;
     }
 
     private bool NeedsCompaction(in StoreCounters counters, bool isIdle) => log.BeginAddress < _passEnd

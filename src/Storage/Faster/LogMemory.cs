@@ -21,6 +21,7 @@ internal sealed class LogMemory : IDisposable
     private readonly long _pageBytes;
     private long _countedPageBytes;
     private long _countedIndexBytes;
+    private long _countedComingBytes;
     private long _weight;
     private long _operationsSeen;
     private long _nextAgingMs;
@@ -108,11 +109,13 @@ internal sealed class LogMemory : IDisposable
         long end = _isTrimmed ? _log.TailAddress : _nextPageAddress + _pageBytes;
         long pageBytes = end - (_log.HeadAddress / _pageBytes * _pageBytes);
         Count(pageBytes, _log.Index.Bytes + (_log.NextIndex?.Bytes ?? 0) + _log.Device.Checksums.Bytes);
+        CountComing(_log.NextIndex?.UnpopulatedBytes ?? (_log.Index.IsNearlyCrowded ? 2 * _log.Index.TableBytes : 0));
     }
 
     public void Dispose()
     {
         Count(pageBytes: 0, indexBytes: 0);
+        CountComing(0);
         AddWeight(-_weight);
         _budget.AddLogs(-1);
     }
@@ -124,6 +127,13 @@ internal sealed class LogMemory : IDisposable
         if (indexBytes != _countedIndexBytes)
             _budget.AddFixedBytes(indexBytes - _countedIndexBytes);
         (_countedPageBytes, _countedIndexBytes) = (pageBytes, indexBytes);
+    }
+
+    private void CountComing(long bytes)
+    {
+        if (bytes != _countedComingBytes)
+            _budget.AddComingBytes(bytes - _countedComingBytes);
+        _countedComingBytes = bytes;
     }
 
     private void Trim()

@@ -9,9 +9,14 @@ internal sealed class StoreBudget
     /// </summary>
     private const int OverdraftDivisor = 8;
 
+    /// <summary>The garbage collector's tables and the ends of the pages' arrays take about this fraction more than
+    /// the pages, which the stores leave free.</summary>
+    private const int OverheadDivisor = 32;
+
     private readonly StoreOptions _options;
     private long _pageBytes;
     private long _fixedBytes;
+    private long _comingBytes;
     private long _weights;
     private int _logs;
 
@@ -26,7 +31,11 @@ internal sealed class StoreBudget
     public long UsedBytes => Volatile.Read(ref _pageBytes) + FixedBytes;
 
     /// <summary>Negative while the budget is exceeded.</summary>
-    public long FreeBytes => _options.TotalMemoryBytes - UsedBytes;
+    public long FreeBytes => UsableBytes - UsedBytes;
+
+    /// <inheritdoc cref="IStoreEngine.IndexShare"/>
+    public double IndexShare => (double)(Volatile.Read(ref _fixedBytes) + Volatile.Read(ref _comingBytes))
+        / _options.TotalMemoryBytes;
 
     /// <summary>Dead bytes that one log may hold in addition to a multiple of its live bytes.</summary>
     public long SlackBytes =>
@@ -37,6 +46,8 @@ internal sealed class StoreBudget
 
     public int Logs => Math.Max(1, Volatile.Read(ref _logs));
 
+    private long UsableBytes => _options.TotalMemoryBytes - (_options.TotalMemoryBytes / OverheadDivisor);
+
     /// <summary>The indexes and the read cache, which cannot be evicted.</summary>
     private long FixedBytes => Volatile.Read(ref _fixedBytes) + (Cache?.UsedBytes ?? 0);
 
@@ -45,6 +56,9 @@ internal sealed class StoreBudget
     public void AddPageBytes(long bytes) => Interlocked.Add(ref _pageBytes, bytes);
 
     public void AddFixedBytes(long bytes) => Interlocked.Add(ref _fixedBytes, bytes);
+
+    /// <summary>Counts the memory that an index will take when it grows soon.</summary>
+    public void AddComingBytes(long bytes) => Interlocked.Add(ref _comingBytes, bytes);
 
     public void AddWeight(long weight) => Interlocked.Add(ref _weights, weight);
 
@@ -55,7 +69,7 @@ internal sealed class StoreBudget
     private long LimitFor(long ownBytes, double share)
     {
         long free = FreeBytes;
-        long entitled = (long)(Math.Min(1, share) * (_options.TotalMemoryBytes - FixedBytes));
+        long entitled = (long)(Math.Min(1, share) * (UsableBytes - FixedBytes));
         long overdraft = Math.Max(0, free + (_options.TotalMemoryBytes / OverdraftDivisor));
         return Math.Max(ownBytes + free, Math.Min(entitled, ownBytes + overdraft));
     }

@@ -12,6 +12,9 @@ internal sealed unsafe partial class MappedMemory
     private const int NoHugePages = 15;
     private const nint Failed = -1;
 
+    /// <summary>No thread can map memory while the kernel frees a range.</summary>
+    private const long ClearedBytesMax = 4 << 20;
+
     // mmap has six parameters. They are address, length, protection, flags, descriptor and offset.
     private static readonly delegate* unmanaged<nint, nuint, int, int, int, long, nint> s_mmap =
         (delegate* unmanaged<nint, nuint, int, int, int, long, nint>)NativeLibrary.GetExport(
@@ -41,8 +44,15 @@ internal sealed unsafe partial class MappedMemory
     /// compact memory, so it must not happen on an event loop.</summary>
     public void PreferHugePages(long bytes) => LibC.Advise(Address, bytes, HugePages);
 
+    /// <summary>Makes a range resident, which is cheaper than a page fault for each of its pages.</summary>
+    public void Populate(long from, long bytes) => LibC.Populate(Address + (nint)from, bytes);
+
     /// <summary>Returns all pages to the operating system. They read as zeros afterwards.</summary>
-    public void Clear() => LibC.GiveBack(Address, _bytes);
+    public void Clear()
+    {
+        for (long from = 0; from < _bytes; from += ClearedBytesMax)
+            LibC.GiveBack(Address + (nint)from, Math.Min(ClearedBytesMax, _bytes - from));
+    }
 
     [LibraryImport("libc", EntryPoint = "munmap")]
     private static partial int Munmap(nint address, nuint length);

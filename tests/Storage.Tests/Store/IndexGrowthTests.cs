@@ -29,6 +29,20 @@ public sealed class IndexGrowthTests : StoreTestBase
     }
 
     [Fact]
+    public void The_writes_during_a_checkpoint_are_paid_for_gradually_afterward()
+    {
+        using FasterKeyValueStore store = (FasterKeyValueStore)_engine.Create(PathOf("a"));
+        Assert.True(store.TryBeginCheckpoint(new CheckpointState(1, 1, [], 0)));
+        Fill(store, ..20_000, 8);
+        Assert.True(SpinWait.SpinUntil(() => store.PollCheckpoint() is not null, TimeSpan.FromSeconds(60)));
+
+        Fill(store, 20_000..20_100, 8);
+        Assert.Equal(64 << 10, store.IndexBytes);
+        Fill(store, 20_100..22_000, 8);
+        Assert.True(store.IndexBytes > 64 << 10);
+    }
+
+    [Fact]
     public async Task A_reader_never_misses_a_key_while_the_index_is_replaced()
     {
         using IKeyValueStore store = _engine.Create(PathOf("a"));

@@ -32,7 +32,7 @@ public sealed class MemoryBudgetTests : StoreTestBase
     {
         using IKeyValueStore idle = _engine.Create(PathOf("idle"));
         using IKeyValueStore busy = _engine.Create(PathOf("busy"));
-        Fill(idle, ..7000, 1000);
+        Fill(idle, ..6750, 1000);
         Assert.True(idle.IsInMemory);
         for (int second = 0; second < 300; second++)
             Settle(idle, busy);
@@ -45,7 +45,7 @@ public sealed class MemoryBudgetTests : StoreTestBase
 
         Assert.True(busy.IsInMemory);
         Assert.False(idle.IsInMemory);
-        AssertHolds(idle, ..7000);
+        AssertHolds(idle, ..6750);
     }
 
     [Fact]
@@ -60,6 +60,28 @@ public sealed class MemoryBudgetTests : StoreTestBase
         using IKeyValueStore reopened = _engine.Open(PathOf("a"), out _);
         Assert.InRange(_engine.UsedMemoryBytes, Budget / 2, Budget);
         AssertHolds(reopened, ..5000);
+    }
+
+    [Fact]
+    public void A_larger_index_is_announced_in_advance_and_takes_its_memory_gradually()
+    {
+        using (FasterKeyValueStore store = (FasterKeyValueStore)_engine.Create(PathOf("a")))
+        {
+            Fill(store, ..50_000, 8);
+            Assert.InRange(_engine.IndexShare, 0.125, 0.14);
+            int key = 50_000;
+            while (_engine.IndexShare < 0.375)
+                Fill(store, key..++key, 8);
+            Assert.False(store.HasWork(isIdle: true));
+
+            for (; store.IndexBytes == 1 << 20; key++)
+            {
+                long before = _engine.UsedMemoryBytes;
+                Fill(store, key..(key + 1), 8);
+                Assert.True(_engine.UsedMemoryBytes - before <= 1 << 20, $"{key} keys take a step that is too large");
+            }
+        }
+        Assert.Equal(0, _engine.IndexShare);
     }
 
     /// <summary>Lets time pass until the budget is kept. Pages are evicted once they have been flushed.</summary>
