@@ -34,7 +34,7 @@ internal sealed class SettingOptions
             var name = setting.Alias is { } alias && result.IdentifierToken?.Value == "--" + alias
                 ? alias
                 : setting.Name;
-            given[name] = setting.IsFlag ? "true" : result.Tokens.Count > 0 ? result.Tokens[^1].Value : "";
+            given[name] = result.Tokens.Count > 0 ? result.Tokens[^1].Value : setting.IsFlag ? "true" : "";
         }
         return given;
     }
@@ -43,7 +43,7 @@ internal sealed class SettingOptions
     {
         var name = "--" + setting.Name;
         if (setting.IsFlag)
-            return new Option<bool>(name) { Description = setting.Help, Arity = ArgumentArity.Zero };
+            return new Option<bool>(name) { Description = setting.Help, Arity = ArgumentArity.ZeroOrOne };
         return new Option<string>(name)
         {
             Description = $"{setting.Help} Allowed: {setting.Allowed}. Default: {setting.DefaultText}.",

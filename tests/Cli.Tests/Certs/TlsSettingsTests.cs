@@ -37,6 +37,7 @@ public sealed class TlsSettingsTests
     [InlineData(false)]
     [InlineData(true, "--admin-listen", "0.0.0.0:8001", "--tls-admin")]
     [InlineData(false, "--admin-listen", "0.0.0.0:8001", "--tls-admin", "--allow-remote")]
+    [InlineData(true, "--admin-listen", "0.0.0.0:8001", "--tls-admin", "true", "--allow-remote", "false")]
     [InlineData(true, "--tls-listen", "0.0.0.0:7401", "--tls-auth-clients", "no")]
     [InlineData(false, "--tls-listen", "0.0.0.0:7401")]
     public async Task The_node_learns_whether_only_the_password_protects_it(bool isRequired, params string[] more)
