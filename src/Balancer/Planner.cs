@@ -10,13 +10,16 @@ public static class Planner
     /// <see cref="ArgumentException"/> that names the field if it contradicts itself.</param>
     /// <param name="nowMs">Unix milliseconds; all times of the answer are relative to it.</param>
     /// <param name="seed">Decides between targets that are exactly alike.</param>
-    public static Decision Decide(ClusterSnapshot snapshot, long nowMs, ulong seed) =>
-        Decide(snapshot, nowMs, seed, PredictiveParts.All);
+    /// <param name="pause">Is called between the steps of the work, and may block. It changes no result.</param>
+    public static Decision Decide(ClusterSnapshot snapshot, long nowMs, ulong seed, Action? pause = null) =>
+        Decide(snapshot, nowMs, seed, PredictiveParts.All, pause);
 
     /// <summary>The same with parts of predictive balancing left out.</summary>
-    internal static Decision Decide(ClusterSnapshot snapshot, long nowMs, ulong seed, PredictiveParts parts)
+    internal static Decision Decide(
+        ClusterSnapshot snapshot, long nowMs, ulong seed, PredictiveParts parts, Action? pause = null)
     {
-        var round = new Round(snapshot, nowMs, seed, parts, isExplained: true);
+        var round = new Round(snapshot, nowMs, seed, parts, isExplained: true) { Pause = pause };
+        pause?.Invoke();
         var outlooks = round.Outlooks.OfAll();
         var recommender = new Recommender(round);
         var endangered = Enumerable.Range(0, outlooks.Length)
@@ -24,6 +27,7 @@ public static class Planner
         recommender.Plan();
         ImmutableArray<Recommendation> rows = [.. recommender.Ranked()];
         var reshards = ReshardPlan.Of(round, recommender);
+        pause?.Invoke();
         // An operator need not be asked to divide a shard that the balancer is about to split.
         var advice = endangered
             .SelectMany(node => AdviceRules.For(round, node, outlooks[node].Worst, rows, recommender.HasChain(node)))

@@ -13,6 +13,10 @@ internal static partial class ThisProgram
     /// <summary>A restore allocates less, and needs its memory for the indexes of the shards.</summary>
     private const string FewerYoungBytes = "DOTNET_GCgen0size=0x1000000";
 
+    /// <summary>With a single processor, the runtime waits ten times as long for a pause in which to optimize code. A
+    /// busy node rarely has one.</summary>
+    private const string ShortTieringDelay = "DOTNET_TC_DelaySingleProcMultiplier=1";
+
     /// <summary>The demo sizes its nodes by what the load costs in the first minute, so the code must not get faster
     /// afterwards.</summary>
     private const string NoTieredCompilation = "DOTNET_TieredCompilation=0";
@@ -38,6 +42,7 @@ internal static partial class ThisProgram
             ["ctl", ..] when arguments.Contains("restore") => [FewerYoungBytes],
             [] or ["ctl" or ['-', ..], ..] => [],
             ["demo", ..] => [YoungBytes, NoTieredCompilation],
+            _ when Environment.ProcessorCount == 1 => [YoungBytes, ShortTieringDelay],
             _ => [YoungBytes],
         };
         nint[] added = [.. settings.Where(setting => Environment.GetEnvironmentVariable(setting.Split('=')[0]) is null)

@@ -11,6 +11,12 @@ internal sealed class DemandGrid
     /// <summary>What even true demand leaves open of a load: measurements, and prices of ops.</summary>
     private const double LoadNoise = 0.0125;
 
+    /// <summary>The cost of a request under a light load says little about a peak, which has warmer caches and larger
+    /// batches, and shows costs that seemed to be idle work. The cost is therefore in doubt by this share for each
+    /// factor of e by which a profile raises the load.</summary>
+    private const double CostDoubt = 0.13;
+    private const double CostDoubtMax = 0.5;
+
     // Shard after shard, its medians, then its sigmas: whoever reads the one reads the other.
     private readonly double[] _values;
     private readonly bool[] _trusted;
@@ -117,6 +123,11 @@ internal sealed class DemandGrid
         {
             values[span] = _corrections[span].Median(_signs[span], _reader.IsCertain ? default : drift);
             values[_spans + span] = _corrections[span].Spread * _signs[span].Doubt;
+            if (_signs[span].AnnouncedRise is > 1 and var rise)
+            {
+                var doubt = Math.Min(CostDoubtMax, CostDoubt * Math.Log(rise));
+                values[_spans + span] = double.Hypot(values[_spans + span], doubt * values[span]);
+            }
         }
         return true;
     }

@@ -6,7 +6,11 @@ namespace ShardStore.Balancer;
 /// <param name="Course">The rest of what the forecast changes by.</param>
 /// <param name="Return">What is expected to pass of the difference between demand and forecast now.</param>
 /// <param name="Doubt">Sigma of the error, before it is held against what came.</param>
-internal readonly record struct DemandSigns(double Base, double Course, double Return, double Doubt);
+internal readonly record struct DemandSigns(double Base, double Course, double Return, double Doubt)
+{
+    /// <summary>The factor by which a profile raises the demand from now until then, or else at most 1.</summary>
+    public double AnnouncedRise { get; init; }
+}
 
 /// <summary>Reads forecasts at given moments, on a straight line between the middles of their steps. Those of a round
 /// mostly share step, age and levels, so where to read is worked out once for many.</summary>
@@ -66,7 +70,10 @@ internal sealed class ForecastReader(double[] seconds, (double From, double To)[
             signs[i] = IsCertain ? new DemandSigns(median, 0, 0, 0) : new DemandSigns(
                 now + median - expected - course - ((1 - kept) * (now - expected)), course,
                 kept * passed * (expected - now),
-                Math.Sqrt(double.MinNative(1, place.Steps) * (Square(sigma) + (kept * kept * unrest))));
+                Math.Sqrt(double.MinNative(1, place.Steps) * (Square(sigma) + (kept * kept * unrest))))
+            {
+                AnnouncedRise = factor / factorNow,
+            };
             sum += median + sigma;
         }
         return double.IsFinite(sum);

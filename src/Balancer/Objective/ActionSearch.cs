@@ -82,6 +82,7 @@ internal sealed class ActionSearch(Round round, int source, (int First, int Last
 
     private void TryTargets(MoveCandidate away)
     {
+        round.Pause?.Invoke();
         foreach (var move in Targets(away))
         {
             var reason = Try(new PlannedAction(move));
@@ -93,6 +94,7 @@ internal sealed class ActionSearch(Round round, int source, (int First, int Last
     {
         foreach (var away in Targets(offer))
         {
+            round.Pause?.Invoke();
             foreach (var shard in _state.ShardsOf(away.To))
             {
                 var back = new MoveCandidate(shard, away.To, source, backKind);

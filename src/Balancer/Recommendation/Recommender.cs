@@ -111,6 +111,7 @@ internal sealed class Recommender(Round round)
             // It has changed, and was offered anew.
             if (place != Place(node) || !IsBelieved(node))
                 continue;
+            round.Pause?.Invoke();
             round.Refusals?.BeginSearch();
             if (new ActionSearch(round, node, starts).Find(kind, MaySwap) is not { } action)
                 continue;
@@ -136,6 +137,7 @@ internal sealed class Recommender(Round round)
         {
             if (_room <= 0 || !IsOver(node) || (isImmediate && HasGoodTransfer(node)))
                 continue;
+            round.Pause?.Invoke();
             // A node that nothing can help must leave some of the budget to the others.
             var search = new ChainSearch(new ChainModel(round, node, isImmediate), budget / 2);
             var moves = search.Find();
@@ -203,6 +205,7 @@ internal sealed class Recommender(Round round)
     /// for a person hold no place among the running moves, and may fill half of the list.</summary>
     private void TakeAll(IEnumerable<PlannedAction> actions)
     {
+        round.Pause?.Invoke();
         using var search = actions.GetEnumerator();
         var waitingMax = (_room + 1) / 2;
         while (_room > 0 && waitingMax > 0 && search.MoveNext())

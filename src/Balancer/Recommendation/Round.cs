@@ -55,6 +55,9 @@ internal sealed class Round
     public MoveHistory History { get; }
     public DiskRoom Room { get; }
 
+    /// <summary>Is called between the steps of the round, and may block.</summary>
+    public Action? Pause { get; init; }
+
     /// <summary>Null where nobody will ask.</summary>
     public RefusalLog? Refusals { get; set; }
 
@@ -69,7 +72,8 @@ internal sealed class Round
     public bool IsRearranging { get; private set; }
 
     /// <summary>A round at the same time for another snapshot, without explanations.</summary>
-    public Round With(ClusterSnapshot snapshot) => new(snapshot, NowMs, _seed, Parts, isExplained: false);
+    public Round With(ClusterSnapshot snapshot) =>
+        new(snapshot, NowMs, _seed, Parts, isExplained: false) { Pause = Pause };
 
     public bool HasKept(int shard) => _keptShards.Contains(shard);
 

@@ -13,7 +13,7 @@ namespace ShardStore.Node.Hosting;
 internal sealed partial class ContainerWatch(
     NodeOptions options, Func<CgroupLimits> read, Action<double> setCores, Action onMemoryChanged, ILogger logger)
 {
-    private const int ReadEverySeconds = 10;
+    private const int ReadEverySeconds = 2;
 
     /// <summary>The kernel rounds a quota to microseconds, so a smaller difference is not meant as one.</summary>
     private const double ToleratedShare = 0.99;
@@ -25,6 +25,9 @@ internal sealed partial class ContainerWatch(
 
     /// <summary>Receives the CPU that the whole process may use, which includes cores without an event loop.</summary>
     public Action<double>? SetProcessCores { get; init; }
+
+    /// <summary>Receives the container's CPU quota, or null if it has none.</summary>
+    public Action<double?>? SetQuota { get; init; }
 
     public void NoteSecond()
     {
@@ -38,6 +41,7 @@ internal sealed partial class ContainerWatch(
             setCores(_cores = cores);
         }
         SetProcessCores?.Invoke(options.CapacityCoresMax is null ? cores : NodeCapacity.CoresOf(limits));
+        SetQuota?.Invoke(limits.CpuCores);
         _last ??= limits;
         if (options.CapacityCoresMax is not null && (limits.CpuCores ?? double.MaxValue) is var allowed
             && allowed > _last.CpuCores && allowed > _coresMax)

@@ -41,6 +41,9 @@ public sealed class HostLoop : ILoopWork, IDisposable
 
     internal EventLoop Events { get; }
 
+    /// <summary>Set on one loop of the process.</summary>
+    internal CompilerPacer? Compiler { get; set; }
+
     bool ILoopWork.IsDue => !_host.Mailbox.IsEmpty || _host.HasWorkLeft || _host.NowMicros >= _host.NextTickMicros;
 
     int ILoopWork.SleepMsMax => (int)Math.Max(0, ((_host.NextTickMicros - _host.NowMicros) / 1000) + 1);
@@ -75,6 +78,7 @@ public sealed class HostLoop : ILoopWork, IDisposable
         if (!((ILoopWork)this).IsDue)
             return;
         _host.Turn(expectsInput: Events.HadEvents);
+        Compiler?.Turn(_host.NowMicros);
         var isSlow = _host.Watch.LastMicros > SlowTurnMicros;
         if (!isSlow && _host.NowMicros - _cpuReadMicros < CpuPeriodMicros)
             return;

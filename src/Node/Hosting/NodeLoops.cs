@@ -33,6 +33,8 @@ public sealed class NodeLoops : IDisposable
         }
     }
 
+    internal void Pace(CompilerPacer compiler) => _loops[0].Thread.Compiler = compiler;
+
     public void Start()
     {
         foreach (var loop in _loops)

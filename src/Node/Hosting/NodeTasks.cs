@@ -84,14 +84,17 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
         {
             Loops = node.Options.Loops,
         };
+        var compiler = new CompilerPacer(new TieredCompiler(), BackgroundPool.Shared.HasSpare);
+        node.Loops.Pace(compiler);
         var quota = new ContainerWatch(
             node.Options, static () => CgroupLimits.Read(), SetCores,
             () => sampler.SetMemory(NodeCapacity.OfThisProcess(capacity.Node).MemoryBytes), node.Logger)
         {
             // Nodes that share a process also share its background work, which then follows the machine.
             SetProcessCores = node.Environment.Shared is null ? BackgroundPool.Shared.SetCores : null,
+            SetQuota = node.Environment.Shared is null ? compiler.SetQuota : null,
         };
-        node.Models.Pause = node.Environment.Shared is null ? new ForecastPacer().Pause : null;
+        node.Models.Pause = node.Environment.Shared is null ? new RoundPacer().Pause : null;
         var parts = new ControllerParts(node.Core, node.Loops, node.Stalls.Watch, quota);
         var sampling = new LoadSampling(node.Core, sampler, node.Telemetry, node.Feed)
         {

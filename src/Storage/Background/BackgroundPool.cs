@@ -10,7 +10,7 @@ public sealed class BackgroundPool
     /// <summary>A split scans one store and fills up to four, and each of them may wait for the disk.</summary>
     private const int UrgentThreads = 4;
 
-    private const int SparePollMs = 10;
+    private const int SleepMsMin = 10;
 
     private readonly object _gate = new();
     private readonly CpuBudget _budget = new(Environment.ProcessorCount);
@@ -84,17 +84,29 @@ public sealed class BackgroundPool
         }
     }
 
-    /// <summary>For work that keeps a thread of its own: blocks until the process has CPU to spare, or for at most
-    /// the given time.</summary>
-    public void WaitForSpare(long microsMax)
+    /// <summary>Whether the process has used less CPU lately than it may.</summary>
+    public bool HasSpare()
     {
-        for (long end = NowMicros + microsMax; !HasSpare() && NowMicros < end;)
-            Thread.Sleep(SparePollMs);
+        lock (_gate)
+            return _budget.HasSpare(WorkPriority.Copy, NowMicros, ProcessCpuMicros);
+    }
 
-        bool HasSpare()
+    /// <summary>For work that keeps a thread of its own: charges its last step as that of a copy, and blocks until the
+    /// next one is admitted, or for at most the given time.</summary>
+    public void WaitForTurn(long stepCpuMicros, long microsMax)
+    {
+        for (long end = NowMicros + microsMax; NowMicros < end; stepCpuMicros = 0)
         {
+            long waitMicros;
             lock (_gate)
-                return _budget.HasSpare(WorkPriority.Copy, NowMicros, ProcessCpuMicros);
+            {
+                if (stepCpuMicros > 0)
+                    _budget.Charge(WorkPriority.Copy, NowMicros, stepCpuMicros);
+                if (TryAdmit(WorkPriority.Copy))
+                    return;
+                waitMicros = Math.Min(_budget.WaitMicros(WorkPriority.Copy, NowMicros), end - NowMicros);
+            }
+            Thread.Sleep((int)Math.Max(SleepMsMin, waitMicros / 1000));
         }
     }
 

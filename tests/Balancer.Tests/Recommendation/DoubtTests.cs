@@ -60,6 +60,33 @@ public class DoubtTests
         Assert.Equal(moves, decision.Recommendations.Any(row => row.Cause.IsForEvenness()));
     }
 
+    [Theory]
+    [InlineData(1.2, false)]
+    [InlineData(30, true)]
+    public void A_peak_that_would_just_fit_is_spread_if_its_cost_is_known_only_from_a_light_load(
+        double factor, bool moves)
+    {
+        var cores = 0.35 / factor;
+        var sale = AnnouncedUsage.Multiply(TestCluster.Flat(cores, 0.01 * cores), [30], at => at < 30 ? 1 : factor);
+        var cluster = new TestCluster().AddNodes(2).AddShard(cores, [1, 2], sale).AddShard(cores, [1, 2], sale);
+
+        var rows = cluster.Decide().Recommendations;
+
+        Assert.Equal(moves ? [MoveKind.LeaderTransfer] : [], rows.Select(row => row.Kind));
+    }
+
+    [Fact]
+    public void A_round_can_be_paused_between_its_searches_without_changing_its_result()
+    {
+        var (cluster, pauses) = (Reactive(1.2, 0.1), 0);
+
+        var paused = Planner.Decide(cluster.Snapshot(), TestCluster.NowMs, seed: 1, pause: () => pauses++);
+
+        Assert.NotEmpty(paused.Recommendations);
+        Assert.Equivalent(cluster.Decide().Recommendations, paused.Recommendations, strict: true);
+        Assert.True(pauses > 2 * paused.Recommendations.Length);
+    }
+
     /// <summary>The first node leads five equal shards, of which the second could take one.</summary>
     private static TestCluster Reactive(double first, double second)
     {
