@@ -8,9 +8,11 @@ internal sealed class Follower(Replica replica, Candidate candidate)
     public void OnAppend(in Message message)
     {
         FollowLeaderOf(message);
-        if (replica.Configuration.Voters.IsEmpty)
+        if (replica.Configuration.Voters.IsEmpty && !replica.IsConfigurationLost)
         {
             // Log entries cannot tell the group's first members: this replica must start from a checkpoint.
+            // One that has lost its members applies nothing until it gets one, and the leader may need its
+            // acknowledgments before it can take that checkpoint.
             Refuse(message, default, default);
             return;
         }
