@@ -57,6 +57,8 @@ internal static class Options
     public static readonly Option<string[]> Tenants = Choices(
         "--tenants", [.. TenantBenchmark.Names, All], "Light clients and tenants beside bulk loads.");
     public static readonly Option<int?> MoveSpeed = Whole("--move-speed", 1, 100_000, "Move a shard of so many MB.");
+    public static readonly Option<int?> LargeKeys = Whole("--large-keys", 4, 1000, "Store so many million small keys.");
+    public static readonly Option<int?> LargeValues = Whole("--large-values", 2, 1000, "Store so many GB of values.");
     public static readonly Option<int?> Soak = Whole("--soak", 1, 100_000, "Watch for leaks for so many minutes.");
     public static readonly Option<string[]> Nemesis = Choices(
         "--nemesis", [.. Faults.All.Select(fault => fault.Name), All], "Inject faults, and check the history.");

@@ -1,0 +1,75 @@
+using System.Diagnostics;
+using ShardStore.Cli.Tools.Bench;
+
+namespace ShardStore.Scenarios.LargeData;
+
+/// <summary>One node with a large data set, beside one with a tenth of the data and of the memory. The kernel may cache
+/// the files of both.</summary>
+internal static class LargeDataBenchmark
+{
+    private const string Whole = "all data";
+    private const string Tenth = "a tenth";
+    private const string Wait = "Longest wait ms";
+    private const string Excess = "Peak MiB above memory-mb";
+    private const int Seconds = 10;
+
+    private static readonly string[] s_costs = ["Fill CPU µs/op", "GET CPU µs/op", "SET CPU µs/op"];
+
+    public static Benchmark OfKeys(int millions) => Of("large-keys", millions * 1_000_000L, 16, millions * 51);
+
+    public static Benchmark OfValues(int gigabytes) => Of("large-values", gigabytes * 250_000L, 4_000, gigabytes * 102);
+
+    private static Benchmark Of(string name, long keys, int valueBytes, int memoryMb) => new(
+        name, Sized(Tenth, keys / 10, valueBytes, memoryMb / 10), Sized(Whole, keys, valueBytes, memoryMb))
+    {
+        Judge = Judge,
+    };
+
+    private static Scenario Sized(string name, long keys, int valueBytes, int memoryMb) =>
+        new(name, run => PlayAsync(run, keys, valueBytes, memoryMb))
+        {
+            Cluster = new() { Nodes = 1, Replicas = 1, Shards = 2, MemoryMb = memoryMb, OnDisk = true },
+        };
+
+    private static void Judge(Results results)
+    {
+        foreach (var cost in s_costs)
+            results.Expect(results.Median(Whole, cost) <= 1.5 * results.Median(Tenth, cost), $"{cost} stays level");
+        results.Expect(results.Median(Whole, Wait) < 100, "no client waits 100 ms");
+        results.Expect(results.Median(Whole, Excess) <= 350, "the memory stays within what the manual says");
+    }
+
+    private static async Task PlayAsync(Run run, long keys, int valueBytes, int memoryMb)
+    {
+        var light = run.Cluster.Clients with { Keys = 1_000, ValueBytes = valueBytes, Connections = 2, Pipeline = 1 };
+        var bulk = light with
+        {
+            Keys = keys,
+            HasDistinctValues = true,
+            Connections = 4,
+            Pipeline = Math.Min(500, 200_000 / valueBytes),
+        };
+        // The node compiles its code meanwhile.
+        await using (run.Start(light))
+            await run.WaitAsync(Seconds);
+        await using var probe = run.Start(light with { RatePerSecond = 200 });
+        var cpu = run.Cluster.CpuSeconds[0];
+        await LoadGenerator.FillAsync(bulk, run.Stop);
+        run.Record(s_costs[0], 1e6 * (run.Cluster.CpuSeconds[0] - cpu) / keys);
+        run.Record(s_costs[1], await CostAsync(run, bulk with { Reads = 1 }));
+        run.Record(s_costs[2], await CostAsync(run, bulk with { Reads = 0 }));
+        run.Record(Wait, probe.Take().Latencies.PercentileMs(100));
+        run.Expect(probe.Errors.Count == 0, "no request fails");
+        using var process = Process.GetProcessById(run.Cluster.Nodes.ProcessOf(0).Id);
+        run.Record(Excess, (process.PeakWorkingSet64 >> 20) - memoryMb);
+    }
+
+    private static async Task<double> CostAsync(Run run, BenchOptions options)
+    {
+        await using var load = run.Start(options);
+        await run.WaitAsync(Seconds / 2);
+        var cpu = run.Cluster.CpuSeconds[0];
+        var window = await load.MeasureAsync(run, Seconds);
+        return 1e6 * (run.Cluster.CpuSeconds[0] - cpu) / window.Latencies.Count;
+    }
+}
