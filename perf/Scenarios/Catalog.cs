@@ -2,7 +2,7 @@ using System.CommandLine;
 using ShardStore.Scenarios.Balancing;
 using ShardStore.Scenarios.FaultRuns;
 using ShardStore.Scenarios.Foresight;
-using ShardStore.Scenarios.LargeData;
+using ShardStore.Scenarios.LargeStores;
 using ShardStore.Scenarios.MoveSpeed;
 using ShardStore.Scenarios.Peaks;
 using ShardStore.Scenarios.Soak;
@@ -65,9 +65,9 @@ internal sealed class Catalog(ParseResult given)
         if (given.GetValue(Options.MoveSpeed) is { } megabytes)
             yield return MoveBenchmark.Of(megabytes, Rounds);
         if (given.GetValue(Options.LargeKeys) is { } millions)
-            yield return LargeDataBenchmark.OfKeys(millions);
+            yield return LargeStoreBenchmark.OfKeys(millions);
         if (given.GetValue(Options.LargeValues) is { } gigabytes)
-            yield return LargeDataBenchmark.OfValues(gigabytes);
+            yield return LargeStoreBenchmark.OfValues(gigabytes);
         if (given.GetValue(Options.Soak) is { } minutes)
             yield return SoakBenchmark.Of(minutes);
         var faults = new FaultBenchmark(Nodes, Seed, Seconds)

@@ -1,11 +1,11 @@
 using System.Diagnostics;
 using ShardStore.Cli.Tools.Bench;
 
-namespace ShardStore.Scenarios.LargeData;
+namespace ShardStore.Scenarios.LargeStores;
 
 /// <summary>One node with a large data set, beside one with a tenth of the data and of the memory. The kernel may cache
 /// the files of both.</summary>
-internal static class LargeDataBenchmark
+internal static class LargeStoreBenchmark
 {
     private const string Whole = "all data";
     private const string Tenth = "a tenth";
