@@ -33,6 +33,10 @@ public sealed record FinishedMove(ShardId Shard, NodeId From, NodeId To, MoveKin
 {
     public bool Succeeded { get; init; } = true;
 
+    /// <summary>Whether the balancer chose to make it. Operators and failures cause the other moves.</summary>
+    public bool IsOptional =>
+        Cause is { } cause && !cause.IsOrder() && cause is not (MoveCause.Repair or MoveCause.ReplicaCount);
+
     /// <summary>Null if an operator asked for the move.</summary>
     public MoveCause? Cause { get; init; }
 }

@@ -58,6 +58,9 @@ public sealed record QuantileForecast(
             (from, to, PlainMedian((from + to) / 2) * (Announced?.At((from + to) / 2) ?? 1)));
     }
 
+    /// <summary>The median in a short period, with the highest announced factor in it.</summary>
+    public double MedianPeak(double from, double to) => PlainMedian((from + to) / 2) * (Announced?.Max(from, to) ?? 1);
+
     /// <summary>The median without windows and events, in seconds from the start of the first step.</summary>
     internal double PlainMedian(double seconds)
     {

@@ -9,6 +9,10 @@ public sealed record ShardLayout(int FirstSlot, int LastSlot)
     /// is empty, the load is assumed to be even.</summary>
     public ImmutableArray<float> SlotLoads { get; init; } = [];
 
+    /// <summary>The highest rate of each slot in the last days, whenever it occurred. It is empty if that is unknown.
+    /// </summary>
+    public ImmutableArray<float> SlotPeaks { get; init; } = [];
+
     /// <summary>Element i is true if a multi-key command recently crossed the boundary just before slot
     /// <see cref="FirstSlot"/> + i, which forbids an automatic cut there. If it is empty, none did.</summary>
     public ImmutableArray<bool> CrossedCuts { get; init; } = [];

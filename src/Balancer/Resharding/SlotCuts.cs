@@ -20,8 +20,12 @@ public static class SlotCuts
         pieces = Math.Min(pieces, last);
         if (pieces < 2)
             return [];
+        // A customer that is quiet now counts with its peak, so that a cut separates it from the others.
+        var peaks = shares.IsKnown && !layout.SlotPeaks.IsEmpty
+            ? new SlotShares(layout with { SlotLoads = layout.SlotPeaks })
+            : shares;
         // By dynamic programming: the least cost of dividing the slots before each boundary into one more piece.
-        var costs = bounds.ConvertAll(bound => Cost(shares.Of(0, bound))).ToArray();
+        var costs = bounds.ConvertAll(bound => Cost(Share(0, bound))).ToArray();
         var starts = new int[pieces][];
         for (var piece = 1; piece < pieces; piece++)
         {
@@ -38,7 +42,7 @@ public static class SlotCuts
                 costs[end] = double.PositiveInfinity;
                 for (var at = firstStart; at <= Math.Min(lastStart, end - 1); at++)
                 {
-                    var cost = before[at] + Cost(shares.Of(bounds[at], bounds[end]));
+                    var cost = before[at] + Cost(Share(bounds[at], bounds[end]));
                     if (cost < costs[end])
                         (costs[end], start[end]) = (cost, at);
                 }
@@ -53,6 +57,8 @@ public static class SlotCuts
             cuts[piece - 1] = layout.FirstSlot + bounds[end];
         }
         return [.. cuts];
+
+        double Share(int start, int end) => (shares.Of(start, end) + peaks.Of(start, end)) / 2;
     }
 
     /// <summary>With so high a power the busiest piece counts most, which isolates a hot slot.</summary>

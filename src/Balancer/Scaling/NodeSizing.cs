@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ShardStore.Balancer.Forecasting;
 
 namespace ShardStore.Balancer.Scaling;
@@ -98,6 +99,8 @@ public sealed class NodeSizing
         {
             Resources = [now.Resource, .. medians.Select(need => need.Resource)],
             CertainMax = certain,
+            Overheads = _models.ToImmutableDictionary(
+                model => model.Resource, model => model.Overhead / (model.Overhead + model.Room)),
         };
     }
 

@@ -36,6 +36,9 @@ public sealed record NodeDemand(QuantileForecast Forecast, double Now, double Re
     /// <summary>A higher need for CPU lies far beyond the loads whose cost has been measured.</summary>
     public double CertainMax { get; init; } = double.PositiveInfinity;
 
+    /// <summary>The fraction of its limit that a node uses without any shard. The loads leave that out.</summary>
+    public ImmutableDictionary<Resource, double> Overheads { get; init; } = [];
+
     internal Resource ResourceAt(int step) => Resources.IsEmpty ? Resource.Cpu : Resources[step];
 }
 
@@ -84,13 +87,14 @@ public readonly record struct ScaleTarget(int Nodes, ScaleCause Cause)
 
     private string Fills => FormattableString.Invariant($"needs the {Resource.Words()} of {Load:0.0} nodes")
         + (HasUnusedReservations ? ", including the reservations of tenants" : "")
-        + (IsUncertain ? " (uncertain, because the cluster has not served half of that load yet)" : "");
+        + (IsUncertain ? " (uncertain, because the cluster has not served half of that load yet)" : "")
+        + (Nodes > Math.Ceiling(Load) ? ", and the other nodes are a margin for a higher load" : "");
 }
 
 /// <summary>The resource that the present nodes run out of first, or else the one that comes closest.</summary>
 /// <param name="Resource">Which one.</param>
 /// <param name="Seconds">The time until it runs out. Null if it lasts as far as the forecast reaches.</param>
-/// <param name="Share">What the load needs then, or at its peak, as a fraction of what the nodes may use.</param>
+/// <param name="Share">What the nodes need then, or at the peak, as a fraction of what they may use.</param>
 public readonly record struct ScaleShortage(Resource Resource, double? Seconds, double Share);
 
 /// <summary>A period with a constant number of nodes. Its times are seconds from now.</summary>

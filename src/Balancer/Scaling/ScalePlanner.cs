@@ -73,8 +73,9 @@ public sealed class ScalePlanner
             if (Median(step) > highest.Load)
                 (highest, seconds) = ((step, Median(step)), Math.Max(0, StartOf(step)));
         }
-        return new ScaleShortage(
-            _input.Demand.ResourceAt(highest.Step), Whole(highest.Load) > nodes ? seconds : null, highest.Load / nodes);
+        var resource = _input.Demand.ResourceAt(highest.Step);
+        var share = double.Lerp(_input.Demand.Overheads.GetValueOrDefault(resource), 1, highest.Load / nodes);
+        return new ScaleShortage(resource, Whole(highest.Load) > nodes ? seconds : null, share);
     }
 
     private ScaleTarget TargetAt(double seconds, int nodes)

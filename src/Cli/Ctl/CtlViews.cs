@@ -36,6 +36,8 @@ internal static class CtlViews
             LearningDrawing.Draw),
         new("outcomes", "List finished recommendations and whether they helped.", "recommendations/history",
             OutcomeViews.Draw),
+        new("gains", "Show what balancing has gained and cost, and whether the cluster is ready for announced events.",
+            "gains", GainsDrawing.Draw),
         new("costs", "Show the estimated CPU cost of requests, with error margins.", "costs", CostViews.Draw),
         new("alerts", "List the alerts that are currently firing.", "alerts", DrawAlerts),
         new("events", "Show the event log, oldest first.", "events", DrawEvents),

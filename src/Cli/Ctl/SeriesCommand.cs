@@ -23,6 +23,24 @@ internal static class SeriesCommand
 
     private static readonly Setting<bool> Force = SettingKinds.Flag("force", "Replace --out if it exists.");
 
+    private static readonly Setting<Uri> Prometheus = new(
+        "prometheus", "URL", "a URL such as http://127.0.0.1:9090",
+        "Read the history from this Prometheus server instead of a file.",
+        text => Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https"
+            ? new Parsed<Uri>(url)
+            : null)
+    {
+        DefaultWords = "none",
+    };
+
+    private static readonly Setting<string> Query = new(
+        "query", "PromQL", "a PromQL expression",
+        "The load as a rate: a total, or series with a label such as slots=\"0-5460\".",
+        text => text.Trim().Length > 0 ? new Parsed<string>(text) : null)
+    {
+        DefaultWords = $"the total rate of {PrometheusHistory.DefaultMetric}",
+    };
+
     public static Command Build(Func<ParseResult, CtlSession> open) =>
         new("series", "Export or import the load history of all shards.") { Export(open), Import(open) };
 
@@ -56,23 +74,28 @@ internal static class SeriesCommand
 
     private static Command Import(Func<ParseResult, CtlSession> open)
     {
-        var file = new Argument<string>("file") { Description = "CSV trace with columns timestamp, s1, s2, …" };
+        var file = new Argument<string>("file")
+        {
+            Description = "CSV trace with columns timestamp, s1, s2, …",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
         var command = new Command("import",
             "Import earlier load history for the cluster to forecast from. Columns are named s1, s2 and so on after "
-            + "the shards, and each value is the mean of one forecast step. Steps that the cluster has measured "
-            + "keep their values. The whole file is checked first.")
+            + "the shards, or like 'slots 0-5460' and 'total'. Each value is the mean of one forecast step. Steps "
+            + "that the cluster has measured keep their values.")
         {
             file,
         };
-        var options = new SettingOptions(command, [Metric]);
+        var options = new SettingOptions(command, [Metric, Prometheus, Query]);
         command.SetAction(async (parsed, stop) =>
         {
             var values = new SettingValues(options.Given(parsed), _ => null, file: null);
-            var path = parsed.GetValue(file) ?? "";
+            var path = parsed.GetValue(file);
+            var source = SourceOf(values, path);
             var measure = values.Get(Metric);
             using var session = open(parsed);
             var run = new SeriesImportRun(session.Client, measure, parsed.InvocationConfiguration.Error);
-            var done = await run.RunAsync(path, stop);
+            var done = source is null ? await run.RunAsync(path!, stop) : await run.RunAsync(source, stop);
             return await session.ShowAsync(
                 new CtlView("import", "", "", Draw),
                 _ => Task.FromResult(System.Text.Json.JsonSerializer.Serialize(
@@ -80,6 +103,19 @@ internal static class SeriesCommand
                 _ => true, stop);
         });
         return command;
+    }
+
+    /// <summary>Null if a file is to be imported.</summary>
+    private static PrometheusHistory? SourceOf(SettingValues values, string? path)
+    {
+        var query = values.TryGet(Query, out var given) ? given : null;
+        if (values.TryGet(Prometheus, out var server) == (path is not null))
+            throw new UsageException("specify either a FILE or --prometheus");
+        if (server is null && query is not null)
+            throw new UsageException(values.Refusal(Query, "needs --prometheus"));
+        if (server is not null && query is null && values.Get(Metric) != LoadMeasure.Ops)
+            throw new UsageException(values.Refusal(Metric, "needs a --query that returns it"));
+        return server is null ? null : new PrometheusHistory(server, query);
     }
 
     private static void Draw(AdminClient client, string json, Spectre.Console.IAnsiConsole screen)

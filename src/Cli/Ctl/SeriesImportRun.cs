@@ -4,40 +4,75 @@ using ShardStore.Cli.Files;
 using ShardStore.Node;
 using ShardStore.Node.Interfaces.Admin;
 using ShardStore.Node.Interfaces.Admin.Contracts;
+using ShardStore.Node.Shards.Routing;
 using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Cli.Ctl;
 
-/// <summary>Checks a trace against the cluster as a whole, then hands it over shard by shard. Interrupted or failed in
+/// <summary>Checks a history against the cluster as a whole, then hands it over shard by shard. Interrupted or failed in
 /// between, the same command again adds the rest.</summary>
 internal sealed partial class SeriesImportRun(AdminClient client, LoadMeasure measure, TextWriter errors)
 {
     /// <summary>Values in a request, under half a megabyte of JSON: a node takes bodies of one.</summary>
     private const int ValuesMax = 20_000;
 
+    /// <summary>Fewer requests per second say nothing about how the clients' load is divided.</summary>
+    private const double TellingOpsMin = 100;
+
     public async Task<SeriesImportView> RunAsync(string path, CancellationToken stop)
     {
         var trace = Load(path);
-        var cluster = await client.GetAsync("cluster", AdminJson.Default.ClusterView, stop);
-        var shards = await client.GetAsync("shards", AdminJson.Default.IReadOnlyListShardView, stop);
-        var columns = Columns(trace, path, [.. shards.Select(shard => shard.Id)]);
+        var (cluster, shards) = await ReadClusterAsync(stop);
+        var slots = !trace.Columns.All(SlotColumns.IsName) ? null : new SlotColumns(
+            [.. trace.Columns.Zip(trace.Measured)], what => Problem(path, trace.ColumnsLine, what));
+        var columns = slots is not null ? OfShards(slots, shards)
+            : Columns(trace, path, [.. shards.Select(shard => shard.Id)])
+                .ConvertAll(column => (column.Shard, Values: trace.Measured[column.Place]));
         var (first, skipped) = CheckTimes(trace, path, cluster);
         if (trace.Gaps is { } gaps)
             errors.WriteLine($"shardstore: {gaps}; they are imported as gaps");
-        var total = new SeriesImportView { Added = 0, Known = 0, TooOld = skipped * columns.Count };
-        foreach (var some in columns.Chunk(Math.Max(1, ValuesMax / (trace.TimesS.Count - skipped))))
+        var grid = new Grid(cluster.ForecastStepSeconds, (long)first, skipped, trace.TimesS.Count - skipped);
+        var total = await SendAsync(grid, columns, stop);
+        await SendDetailsAsync(grid, slots, shards, stop);
+        return total with { TooOld = total.TooOld + (skipped * columns.Count) };
+    }
+
+    /// <summary>Imports as many steps as the cluster keeps, up to the last one that has ended.</summary>
+    public async Task<SeriesImportView> RunAsync(PrometheusHistory source, CancellationToken stop)
+    {
+        var (cluster, shards) = await ReadClusterAsync(stop);
+        var (step, steps) = (cluster.ForecastStepSeconds, RollupLevel.StepBucketsMax - 1);
+        var grid = new Grid(step, ((cluster.UnixMs / 1000 / step) - steps) * step, 0, steps);
+        var slots = await source.ReadAsync(grid.FirstS, step, steps, stop);
+        var total = await SendAsync(grid, OfShards(slots, shards), stop);
+        await SendDetailsAsync(grid, slots, shards, stop);
+        return total;
+    }
+
+    private async Task<(ClusterView, IReadOnlyList<ShardView>)> ReadClusterAsync(CancellationToken stop) => (
+        await client.GetAsync("cluster", AdminJson.Default.ClusterView, stop),
+        await client.GetAsync("shards", AdminJson.Default.IReadOnlyListShardView, stop));
+
+    private List<(int Shard, double[] Values)> OfShards(SlotColumns slots, IReadOnlyList<ShardView> shards)
+    {
+        var ops = shards.Sum(OpsOf);
+        if (!slots.IsOnlyTotal || measure.Whole == LoadMetric.StoredBytes || ops < TellingOpsMin)
+            return [.. shards.Select(shard => (shard.Id, slots.Of(shard.FirstSlot, shard.LastSlot)))];
+        errors.WriteLine("shardstore: the total is divided among the shards like their present requests");
+        var total = slots.Of(0, ShardMap.SlotCount - 1);
+        return [.. shards.Select(shard => (shard.Id, Array.ConvertAll(total, value => value * OpsOf(shard) / ops)))];
+
+        static double OpsOf(ShardView shard) => shard.Demand?.ReadsPerSecond + shard.Demand?.WritesPerSecond ?? 0;
+    }
+
+    private async Task<SeriesImportView> SendAsync(
+        Grid grid, List<(int Shard, double[] Values)> columns, CancellationToken stop)
+    {
+        var total = new SeriesImportView { Added = 0, Known = 0, TooOld = 0 };
+        foreach (var some in columns.Chunk(grid.RowsPerRequest))
         {
-            var request = new SeriesImport
-            {
-                Metric = measure.Name,
-                StepSeconds = cluster.ForecastStepSeconds,
-                StartUnixMs = (long)first * 1000,
-                Shards = [.. some.Select(column => new ShardValues(
-                    column.Shard, [.. trace.Measured[column.Place].Skip(skipped).Select(NullIfGap)]))],
-            };
-            var answer = client.Parse(
-                await client.PostAsync("series", request, AdminJson.Default.SeriesImport, stop),
-                AdminJson.Default.SeriesImportView);
+            var answer = await PostAsync(
+                grid, [.. some.Select(column => new ShardValues(column.Shard, grid.Kept(column.Values)))], null, stop);
             total = new SeriesImportView
             {
                 Added = total.Added + answer.Added,
@@ -46,6 +81,32 @@ internal sealed partial class SeriesImportRun(AdminClient client, LoadMeasure me
             };
         }
         return total;
+    }
+
+    private async Task SendDetailsAsync(
+        Grid grid, SlotColumns? slots, IReadOnlyList<ShardView> shards, CancellationToken stop)
+    {
+        if (slots is null || measure.Whole != LoadMetric.OpsPerSecond)
+            return;
+        var rows = slots.Details(shards)
+            .Select(range => new SlotValues(range.First, range.Last, grid.Kept(slots.Of(range.First, range.Last))));
+        foreach (var some in rows.Chunk(grid.RowsPerRequest))
+            await PostAsync(grid, [], some, stop);
+    }
+
+    private async Task<SeriesImportView> PostAsync(
+        Grid grid, ShardValues[] shards, SlotValues[]? slots, CancellationToken stop)
+    {
+        var request = new SeriesImport
+        {
+            Metric = measure.Name,
+            StepSeconds = grid.StepSeconds,
+            StartUnixMs = grid.FirstS * 1000,
+            Shards = shards,
+            Slots = slots,
+        };
+        var json = await client.PostAsync("series", request, AdminJson.Default.SeriesImport, stop);
+        return client.Parse(json, AdminJson.Default.SeriesImportView);
     }
 
     private static double? NullIfGap(double value) => double.IsNaN(value) ? null : value;
@@ -81,7 +142,8 @@ internal sealed partial class SeriesImportRun(AdminClient client, LoadMeasure me
                 || !shards.Contains(shard))
             {
                 throw Problem(path, trace.ColumnsLine, $"column '{name}' is not a shard of this cluster; use s "
-                    + $"followed by one of the ids {AdminProblem.Ranges(shards.Select(id => (long)id))}");
+                    + $"followed by one of the ids {AdminProblem.Ranges(shards.Select(id => (long)id))}, or name every "
+                    + "column like 'slots 0-5460' or 'total'");
             }
             if (!seen.Add(shard))
                 throw Problem(path, trace.ColumnsLine, $"column '{name}' appears twice");
@@ -137,4 +199,12 @@ internal sealed partial class SeriesImportRun(AdminClient client, LoadMeasure me
     /// <summary>s7, and what it becomes in a spreadsheet: S7, Shard 7.</summary>
     [GeneratedRegex("^s(?:hard[ _-]?)?([0-9]+)$", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex ShardName();
+
+    /// <summary>The steps to send, which follow <paramref name="Skipped"/> others in each column.</summary>
+    private sealed record Grid(int StepSeconds, long FirstS, int Skipped, int Steps)
+    {
+        public int RowsPerRequest => Math.Max(1, ValuesMax / Steps);
+
+        public double?[] Kept(double[] values) => [.. values.Skip(Skipped).Select(NullIfGap)];
+    }
 }

@@ -104,7 +104,10 @@ public sealed class ResourcePlanTests
     {
         Limit(new(0, 0, 1e8, 0), used: new(0, 0, 7 * ShardBytes, 0));
 
+        var demand = Sizing().Demand(null, 8000, 0, null);
+
         Assert.Equal(0.7 / 0.85, Plans(Input())[1].PeakShare, 6);
+        Assert.Equal(0.7 / 0.85, new ScalePlanner(new(demand, 4, 900, BalancingPolicy.Default)).Shortage().Share, 6);
     }
 
     [Theory]

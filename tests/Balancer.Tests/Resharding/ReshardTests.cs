@@ -14,6 +14,18 @@ public class ReshardTests
     private static readonly ShardLayout s_hot = s_even with { SlotLoads = Slots(slot => slot == 30 ? 9000f : 1f) };
 
     [Fact]
+    public void A_cut_separates_a_customer_whose_peak_is_at_another_time()
+    {
+        var now = s_even with { SlotLoads = Slots(slot => slot is 10 ? 100f : slot is 20 or 30 ? 5 : 0) };
+        var peaks = Slots(slot => slot is 10 ? 100f : slot is 20 or 30 ? 400 : 0);
+
+        Assert.Equal(
+            [0, 1, 2],
+            ((int[])[110, 120, 130]).Select(slot =>
+                SlotCuts.Choose(now with { SlotPeaks = peaks }, 3).Count(cut => cut <= slot)));
+    }
+
+    [Fact]
     public void Cuts_divide_the_load_isolate_a_hot_slot_and_avoid_crossed_boundaries()
     {
         Assert.Equal<int>([125, 150, 175], SlotCuts.Choose(s_even, 4).ToArray());

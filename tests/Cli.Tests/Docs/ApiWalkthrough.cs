@@ -108,6 +108,8 @@ internal sealed class ApiWalkthrough(TestCluster cluster, ApiRecorder api)
         await api.GetAsync<IReadOnlyList<NodeForecastView>>("forecasts/nodes");
         await api.GetAsync<NodeForecastView>("forecasts/nodes/n1");
         await api.GetAsync<CostView>("costs");
+        await api.GetAsync<GainsView>("gains");
+        await api.GetAsync<SlotLoadView>("slots");
     }
 
     private async Task MovesAsync()

@@ -31,7 +31,7 @@ public sealed class WhyTests : IAsyncLifetime
         Assert.Contains("n1 is expected to exceed its CPU limit of 80 %.", text);
         Assert.Contains("It is waiting for `ctl approve 1` and is planned for ", text);
         Assert.Contains(
-            "Rejected alternatives: shard 5 to n3, because the benefit would be too small (noGain).", text);
+            "Rejected alternatives: shard 5 to n3, because the benefit would be too small.", text);
         Assert.Contains("Its demand is forecast by ", text);
         Assert.Contains("under policy version 3 (mode predictive, execution approve).", text);
 
@@ -54,8 +54,7 @@ public sealed class WhyTests : IAsyncLifetime
             new ShardId(2), new NodeId(2), new NodeId(4), MoveKind.ReplicaMove, RejectionReason.TargetWouldBreach);
         _cluster.Refuse(refusal);
         Assert.Contains(
-            "It stays: a move from n2 to n4 was rejected because the destination would be overloaded "
-            + "(targetWouldBreach).",
+            "It stays: a move from n2 to n4 was rejected because the destination would be overloaded.",
             await WhyAsync("2"));
         Assert.Contains("It stays: none of its nodes needs to shed load (n1 peaks at ", await WhyAsync("1"));
         Round(Approve, Row(_cluster, shard: 5, to: 3, waitMs: MinuteMs));

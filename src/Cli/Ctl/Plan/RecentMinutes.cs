@@ -29,7 +29,8 @@ internal sealed class RecentMinutes
         {
             var first = view.StartUnixMs / (1000L * view.StepSeconds);
             var values = new Dictionary<long, double>();
-            for (var i = 0; i < view.Values.Count; i++)
+            // The first minute of a history shows the start of the process rather than its load.
+            for (var i = view.Values.Count is > 1 and < Points ? 1 : 0; i < view.Values.Count; i++)
             {
                 if (view.Values[i] is { } value)
                     values[first + i] = value;

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using ShardStore.Balancer;
+using ShardStore.Balancer.Gains;
 using static System.Text.Json.Serialization.JsonIgnoreCondition;
 
 namespace ShardStore.Node.ClusterState.Events;
@@ -98,7 +99,26 @@ public sealed record EventMove(MoveKind Kind, int Shard, int From, int To, int S
 public sealed record EventReshard(long Id, ImmutableList<int> Parents, ImmutableList<int> Children);
 
 /// <summary>The totals after an overload event, so that the newest event is enough to continue counting.</summary>
-public sealed record OverloadCounts(long SinceMs, int Avoided, int Foreseen, int Missed, int InVain);
+public sealed record OverloadCounts(long SinceMs, int Avoided, int Foreseen, int Missed, int InVain)
+{
+    /// <summary>Null until <c>Features.BalancingTotals</c> is enabled.</summary>
+    [JsonIgnore(Condition = WhenWritingNull)]
+    public BalancingTotals? Totals { get; init; }
+}
+
+/// <summary>The time in overload, and what the balancer's moves that ended by <paramref name="UntilMs"/> have cost.
+/// </summary>
+public sealed record BalancingTotals(long UntilMs)
+{
+    public OverloadSeconds OverLimit { get; init; }
+    public OverloadSeconds OverCapacity { get; init; }
+    public int LeaderTransfers { get; init; }
+    public int Copies { get; init; }
+    public int Reshards { get; init; }
+    public int Failures { get; init; }
+    public long CopiedBytes { get; init; }
+    public double CopySeconds { get; init; }
+}
 
 public sealed record EventAlert(string Kind, string Severity, int? Shard)
 {

@@ -35,11 +35,11 @@ internal static class EventText
         RecommendationVetoed => $"Vetoed {Recommendations(data)}{To(data.Move, names)} for {data.Minutes} min"
             + (string.IsNullOrEmpty(data.Detail) ? "" : $": {data.Detail}"),
         RecommendationEvaluated => $"Evaluated {Recommendations(data)}{To(data.Move, names)}: {Verdict(data.Help)}",
-        OverloadAvoided => $"Avoided the overload of {data.Node} that was forecast for {Time(data.AtMs)}",
+        OverloadAvoided => $"Avoided an overload of {data.Node} at {Time(data.AtMs)}",
         OverloadAsForecast => $"{data.Node} was overloaded at {Time(data.AtMs)}, as forecast",
         OverloadMissed => $"{data.Node} was overloaded at {Time(data.AtMs)}, which was not forecast",
         OverloadFalseAlarm => $"False alarm: {data.Node} was not overloaded at {Time(data.AtMs)} as forecast, "
-            + "although nothing was moved",
+            + "and would not have been without moves",
         OverloadTotals => Totals(data.Overloads!),
         AlertSent => $"Notified the webhook that {Alert(data)} is firing",
         AlertResolutionSent => $"Notified the webhook that {Alert(data)} is resolved",

@@ -24,6 +24,14 @@ public static class MoveRecords
         return [.. view.Migrations.Where(move => move.IsOver).Select(move => Of(move, CauseOf(move, causes)))];
     }
 
+    /// <summary>All finished moves that the metadata still has, which are more than the planner needs.</summary>
+    public static IEnumerable<(MigrationRecord Record, FinishedMove Move)> Recorded(MetaView view)
+    {
+        var causes = Causes(view);
+        return view.RecordedMigrations.Where(move => move.IsOver)
+            .Select(move => (move, Of(move, CauseOf(move, causes))));
+    }
+
     /// <summary>By the id of the replica that is created.</summary>
     public static ImmutableDictionary<ulong, CopyPurpose> Purposes(MetaState state) => state.ActiveMigrations
         .Where(move => MigrationRules.CreatesReplica(move.Kind)).ToImmutableDictionary(move => move.ToReplica, move =>
@@ -32,9 +40,6 @@ public static class MoveRecords
             var isRepair = move.Kind == MoveKind.AddReplica || advice?.Cause == MoveCause.Repair;
             return new CopyPurpose(new(move.FromReplica), isRepair, advice?.Expected?.BreachMs);
         });
-
-    public static bool IsForPlacement(MetaView view, MigrationRecord move) =>
-        view.Recommendations.Any(record => record.Id == move.Recommendation && record.Cause.IsForPlacement());
 
     /// <summary>The shard with a note of where the migration deliberately puts it. The note is made when the
     /// switch-over begins, the last moment at which the source still leads if it ever did. It is kept with the shard

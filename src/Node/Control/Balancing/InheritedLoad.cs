@@ -7,7 +7,13 @@ namespace ShardStore.Node.Control.Balancing;
 /// is copied in storage, so every node arrives at the same history from the cluster metadata.</summary>
 internal static class InheritedLoad
 {
-    public static LoadSeries Of(LoadSeries own, LoadSeries[] parents, ShardOrigin origin, long seasonMs)
+    /// <param name="own">What was measured of the shard itself.</param>
+    /// <param name="parents">The same measure of its parents.</param>
+    /// <param name="origin">Its hourly shares count where the history of the slots has none.</param>
+    /// <param name="seasonMs">The length of a forecast season.</param>
+    /// <param name="shares">Its share in each step, by the history of the slots.</param>
+    public static LoadSeries Of(
+        LoadSeries own, LoadSeries[] parents, ShardOrigin origin, long seasonMs, LoadSeries? shares = null)
     {
         var widthMs = own.StepSeconds * 1000L;
         LoadSeries[] known = [.. parents.Where(parent => parent.Values.Length > 0)];
@@ -21,22 +27,20 @@ internal static class InheritedLoad
         for (var i = 0; i < values.Length; i++)
         {
             var atMs = startMs + (i * widthMs);
-            values[i] = At(own, atMs);
+            values[i] = own.At(atMs);
             if (float.IsFinite(values[i]) || atMs >= inheritedEndMs)
                 continue;
             values[i] = 0;
             foreach (var parent in known)
-                values[i] += At(parent, atMs);
+                values[i] += parent.At(atMs);
             var hour = SlotHistory.HourOf(atMs, seasonMs);
-            values[i] *= origin.LoadShares[hour * origin.LoadShares.Length / SlotHistory.Hours];
+            values[i] *= shares?.At(atMs) is >= 0 and var share
+                ? share
+                : origin.LoadShares[hour * origin.LoadShares.Length / SlotHistory.Hours];
         }
         return new LoadSeries(own.StepSeconds, startMs, values);
     }
 
     private static long EndMs(LoadSeries series) =>
         series.StartUnixMs + (series.Values.Length * series.StepSeconds * 1000L);
-
-    private static float At(LoadSeries series, long atMs) => atMs >= series.StartUnixMs && atMs < EndMs(series)
-        ? series.Values[(atMs - series.StartUnixMs) / (series.StepSeconds * 1000L)]
-        : float.NaN;
 }

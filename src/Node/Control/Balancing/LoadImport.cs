@@ -14,6 +14,9 @@ internal sealed class LoadImport(LoadKeeper loads, LoadMeasure measure, long now
     private readonly long _stepMs = loads.StepSeconds * 1000L;
     private (int Shard, long Bucket)? _last;
 
+    /// <summary>What the ids are of.</summary>
+    public SeriesKind Kind { get; init; } = SeriesKind.Shard;
+
     public int Added { get; private set; }
     public int Known { get; private set; }
     public int TooOld { get; private set; }
@@ -45,7 +48,7 @@ internal sealed class LoadImport(LoadKeeper loads, LoadMeasure measure, long now
         _last = (shard, firstBucket + end - 1);
         _blocks.Add(new LoadBlock
         {
-            Kind = SeriesKind.Shard,
+            Kind = Kind,
             Metric = measure.Whole,
             WidthSeconds = loads.StepSeconds,
             FirstBucket = firstBucket + begin,
@@ -80,7 +83,7 @@ internal sealed class LoadImport(LoadKeeper loads, LoadMeasure measure, long now
     private HashSet<long> KnownFrom(int shard, long firstBucket)
     {
         var series = loads.Series(
-            new MeasureKey(SeriesKind.Shard, shard, measure), loads.StepSeconds, firstBucket: firstBucket);
+            new MeasureKey(Kind, shard, measure), loads.StepSeconds, firstBucket: firstBucket);
         var start = series.StartUnixMs / _stepMs;
         return [.. Enumerable.Range(0, series.Values.Length).Where(i => float.IsFinite(series.Values[i]))
             .Select(i => start + i)];

@@ -55,7 +55,10 @@ public sealed class MigrationRunner(
             done(MetaResult.Refused($"migration {id} is {migration.Stage}: too late to cancel"));
         else
             meta.Propose(
-                new AdvanceMigration(id, migration.Stage, MigrationRules.AfterGivingUp(migration), 0, 0, "cancelled"),
+                new AdvanceMigration(id, migration.Stage, MigrationRules.AfterGivingUp(migration), 0, 0, "cancelled")
+                {
+                    WireBytes = _running.GetValueOrDefault(id)?.WireBytes ?? 0,
+                },
                 done);
     }
 

@@ -16,11 +16,20 @@ public sealed class SlotLoadQuery(MetaGroup meta, QuestionExchange questions)
 
     private static Question<ShardRange[], float[]> LoadBySlot { get; } = Loads(ControlKind.LoadBySlot);
 
+    private static Question<ShardRange[], SlotRate[]> RecentRates { get; } = new(
+        ControlKind.RecentSlotRates, new(_ => new(), _ => []), Formats.Rows<SlotRate>());
+
     public static void Serve(QuestionExchange questions, SlotHistory history)
     {
         questions.Serve(LoadBySlot, ranges => Read(ranges, history.BySlot));
         questions.Serve(LoadByHour, ranges => Read(ranges, history.ByHour));
+        questions.Serve(RecentRates, _ => history.TakeRecent());
     }
+
+    /// <summary>What each node has served since it was last asked. Only the controller may ask, and only once
+    /// <see cref="Features.SlotHistory"/> is enabled.</summary>
+    public void Recent(Action<IEnumerable<SlotRate>> done) => questions.Gather(
+        meta.State.Nodes.Keys, RecentRates, [], answers => done(answers.SelectMany(each => each.Answer.Value ?? [])));
 
     /// <summary>The relative load of each slot of a shard, all zeros if it has had no requests.</summary>
     public void BySlot(ShardRange shard, Action<float[]> done) =>

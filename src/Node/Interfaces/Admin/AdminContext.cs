@@ -20,6 +20,7 @@ internal sealed class AdminContext(IAdminSource source, AccessGate gate, Control
     public ControllerRelay Relay { get; } = relay;
     public ILogger Logger { get; } = logger;
     public AlertBoard Alerts { get; } = new();
+    public Overloads.OverloadRecorder Overloads { get; } = new(source);
 
     public void Dispose()
     {

@@ -196,6 +196,7 @@ internal sealed class AdminRoutes
         var learning = new LearningEndpoints(context);
         var tenants = new TenantEndpoints(context);
         var models = new ModelEndpoints(context);
+        var loads = new LoadEndpoints(context);
         return
         [
             View("GET", $"{Api}/recommendations",
@@ -207,6 +208,10 @@ internal sealed class AdminRoutes
             Operate("POST", $"{Api}/recommendations/{{id}}/veto",
                 "Veto a recommendation and keep its shard in place for a while.",
                 proposals.VetoAsync),
+            View("GET", $"{Api}/gains", "Get what balancing has gained and cost, and the announced events.",
+                loads.GainsAsync),
+            View("GET", $"{Api}/slots", "Get the load of ranges of slots, and its forecast: ?last=SECONDS&ago=SECONDS",
+                loads.SlotsAsync),
             View("GET", $"{Api}/why/{{name}}", "Explain a shard's placement (7) or a migration (m17).",
                 proposals.WhyAsync),
             View("GET", $"{Api}/migrations", "List running and finished moves.", migrations.AllAsync),

@@ -33,7 +33,7 @@ public sealed class AdminServer : IAsyncDisposable
     private AdminServer(WebApplication app, AdminContext context, IPEndPoint endPoint)
     {
         _app = app;
-        _overloads = new OverloadWatch(context.Source, context.Logger);
+        _overloads = new OverloadWatch(context.Overloads, context.Logger);
         Context = context;
         EndPoint = endPoint;
     }

@@ -8,6 +8,10 @@ public enum SeriesKind : byte
 
     /// <summary>Releases before 1.4.0 reject a batch that contains it.</summary>
     Tenant = 3,
+
+    /// <summary>The id is one of <see cref="SlotIds"/>. Releases before 1.6.0 reject a batch that contains it.
+    /// </summary>
+    Slots = 4,
 }
 
 /// <summary>Names one series of load. Ordered, so that batches are the same bytes on every node.</summary>

@@ -5,16 +5,23 @@ using ShardStore.Node.Shards.Routing;
 namespace ShardStore.Node.Shards.Telemetry;
 
 /// <summary>The requests that this node has served for each slot, by hour of the forecast season. A split that is made
-/// at night must divide the load of the day. It is kept in memory only. Thread-safe.</summary>
+/// at night must divide the load of the day. It is kept in memory only; the controller collects a coarser form
+/// for the cluster's load history. Thread-safe.</summary>
 public sealed class SlotHistory(long seasonMs)
 {
     public const int Hours = 24;
 
     /// <summary>Each earlier season counts this much of the one after it.</summary>
     private const float Fading = 0.5f;
+
+    /// <summary>Requests that nobody has collected for this long are too old to count as recent.</summary>
+    private const int RecentSecondsMax = 120;
+
     private readonly Lock _gate = new();
     private readonly float[]?[] _requests = new float[Hours][];
     private readonly float[] _seconds = new float[Hours];
+    private readonly float[] _recent = new float[ShardMap.SlotCount];
+    private int _recentSeconds;
     private int _hour = -1;
 
     public static int HourOf(long unixMs, long seasonMs) => (int)(unixMs % seasonMs * Hours / seasonMs);
@@ -33,10 +40,41 @@ public sealed class SlotHistory(long seasonMs)
                 (_seconds[hour], _hour) = (Fading * _seconds[hour], hour);
             }
             _seconds[hour]++;
+            if (_recentSeconds == RecentSecondsMax)
+                ClearRecent();
+            _recentSeconds++;
             if (requests.IsEmpty)
                 return;
+            TensorPrimitives.Add(_recent, requests, _recent);
             var sums = _requests[hour] ??= new float[ShardMap.SlotCount];
             TensorPrimitives.Add(sums, requests, sums);
+        }
+    }
+
+    /// <summary>The rates since the last call, of the ranges that had requests and of the busiest slots.</summary>
+    public SlotRate[] TakeRecent()
+    {
+        lock (_gate)
+        {
+            List<SlotRate> rates = [];
+            var busiest = new PriorityQueue<int, float>(SlotIds.HotMax);
+            for (var range = 0; range < SlotIds.Ranges; range++)
+            {
+                if (TensorPrimitives.Sum<float>(_recent.AsSpan(range * SlotIds.RangeSlots, SlotIds.RangeSlots))
+                    is > 0 and var sum)
+                    rates.Add(new SlotRate(range, sum / _recentSeconds));
+            }
+            for (var slot = 0; rates.Count > 0 && slot < _recent.Length; slot++)
+            {
+                if (busiest.Count < SlotIds.HotMax)
+                    busiest.Enqueue(slot, _recent[slot]);
+                else
+                    busiest.EnqueueDequeue(slot, _recent[slot]);
+            }
+            foreach (var (slot, requests) in busiest.UnorderedItems.Where(each => each.Priority > 0))
+                rates.Add(new SlotRate(SlotIds.OfSlot(slot), requests / _recentSeconds));
+            ClearRecent();
+            return [.. rates];
         }
     }
 
@@ -61,6 +99,12 @@ public sealed class SlotHistory(long seasonMs)
             }
         }
         return loads;
+    }
+
+    private void ClearRecent()
+    {
+        Array.Clear(_recent);
+        _recentSeconds = 0;
     }
 
     private float Rate(int hour, ShardRange range) =>

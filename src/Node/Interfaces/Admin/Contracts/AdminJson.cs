@@ -18,6 +18,8 @@ namespace ShardStore.Node.Interfaces.Admin.Contracts;
 [JsonSerializable(typeof(IReadOnlyList<EndedRecommendationView>))]
 [JsonSerializable(typeof(VetoRequest))]
 [JsonSerializable(typeof(WhyView))]
+[JsonSerializable(typeof(GainsView))]
+[JsonSerializable(typeof(SlotLoadView))]
 [JsonSerializable(typeof(ContinuousBackupView))]
 [JsonSerializable(typeof(ContinuousBackupRequest))]
 [JsonSerializable(typeof(ChangeStreamView))]

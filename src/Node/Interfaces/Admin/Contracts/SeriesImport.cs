@@ -14,7 +14,14 @@ public sealed record SeriesImport
     public required long StartUnixMs { get; init; }
 
     public required IReadOnlyList<ShardValues> Shards { get; init; }
+
+    /// <summary>The requests per second of slots, which say where to cut a shard and what its children inherit. They
+    /// are not counted in the response, and are ignored until the upgrade to 1.6.0 is finalized.</summary>
+    public IReadOnlyList<SlotValues>? Slots { get; init; }
 }
+
+/// <summary>The means of 64 slots from a multiple of 64, or of a single slot that such a range includes.</summary>
+public sealed record SlotValues(int FirstSlot, int LastSlot, IReadOnlyList<double?> Values);
 
 /// <summary>One shard's means, one a step, oldest first; null: not measured.</summary>
 public sealed record ShardValues(int Shard, IReadOnlyList<double?> Values);

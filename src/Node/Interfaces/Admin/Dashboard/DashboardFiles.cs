@@ -15,8 +15,7 @@ internal static class DashboardFiles
     private static readonly string[] s_pagePaths =
     [
         "/", "/nodes/{name?}", "/shards/{id?}", "/balancing", "/workload", "/tenants/{name?}", "/backups", "/events",
-        "/changes",
-        "/runbook/{alert?}",
+        "/changes", "/gains", "/runbook/{alert?}",
     ];
 
     public static void Map(IEndpointRouteBuilder routes)

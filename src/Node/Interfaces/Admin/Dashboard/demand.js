@@ -50,6 +50,6 @@ canvas.addEventListener('pointermove', event => {
 });
 canvas.addEventListener('click', event => {
   const row = map && pointedAt(canvas, map, event)?.row;
-  if (row) location.assign(`/shards/${row.shard.id}${location.hash}`);
+  if (row) location.assign(`/shards/${row.shard}${location.hash}`);
 });
 new ResizeObserver(() => map && drawMap(canvas, map)).observe(legend);

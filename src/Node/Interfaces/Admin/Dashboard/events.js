@@ -3,7 +3,7 @@ import { read } from './api.js';
 import { hasController } from './current.js';
 import { element, table } from './elements.js';
 import { moment } from './format.js';
-import { note } from './text.js';
+import { note, withCode } from './text.js';
 
 const EVENTS_KEPT = 500;
 const SHARED_FOR_MS = 1000;
@@ -47,6 +47,8 @@ export const recordingNote = nodes => (hasController(nodes) ? null
 export function eventTable(shown) {
   return shown.length === 0 ? note('There are no matching events.') : table(
     [['Time', 'time'], ['Event', 'words']], shown.toReversed(), (/** @type {Api.EventView} */ event) => event.sequence,
-    (/** @type {Api.EventView} */ { unixMs, severity, text }) =>
-      [moment(unixMs), element('span', { class: severity === 'info' ? null : 'problem', title: text }, text)]);
+    (/** @type {Api.EventView} */ { unixMs, severity, text }) => [
+      moment(unixMs),
+      element('span', { class: severity === 'info' ? null : 'problem', title: text }, ...withCode(text)),
+    ]);
 }

@@ -1,4 +1,4 @@
-// Demand as a heat map, with a row for each shard in slot order. The selected time range is on the left, and the
+// Demand as a heat map, with a row for each shard or range of slots. The selected time range is on the left, and the
 // forecast is on the right, on a time scale of its own. Everything is placed by its time on the cluster's clock.
 
 import { count, moment, span } from './format.js';
@@ -11,7 +11,8 @@ import { marksOf } from './reshards.js';
 /** @typedef {{ shard: number, startUnixMs: number, stepSeconds: number, levels: number[],
  *   values: number[][] }} Forecast */
 /** @typedef {{ shard: number, from: string, to: string, endedUnixMs: number }} Move */
-/** @typedef {{ shard: Shard, past: Point[], coming: Point[], moves: Move[], marks: Mark[], peak: number }} Row */
+/** @typedef {{ shard?: number, firstSlot: number, label: string, title: string, past: Point[], coming: Point[],
+ *   moves: Move[], marks: Mark[], peak: number }} Row */
 /** @typedef {{ rows: Row[], isLive: boolean, highest: number, fromMs: number, nowMs: number,
  *   toMs: number }} DemandMap */
 /** @typedef {{ width: number, height: number, row: number, now: number, x: (unixMs: number) => number }} Place */
@@ -40,7 +41,9 @@ export function demandMap({ shards, series, forecasts, moves, reshards }, { from
     const past = (history.get(shard.id) ?? []).filter(point => isMeasured(point) && point.endMs > fromMs);
     const coming = (medians.get(shard.id) ?? []).filter(point => shard.leader && point.endMs > nowMs);
     return {
-      shard, past, coming,
+      shard: shard.id, firstSlot: shard.firstSlot, past, coming,
+      label: `${shard.id}  ${shard.leader ?? 'no leader'}`,
+      title: `Shard ${shard.id} on ${shard.leader ?? 'no leader'}`,
       moves: moves.filter(move => move.shard === shard.id && isShown(move.endedUnixMs)),
       marks: marks.filter(({ slots }) =>
         slots.some(one => one.firstSlot <= shard.lastSlot && one.lastSlot >= shard.firstSlot)),
@@ -48,7 +51,14 @@ export function demandMap({ shards, series, forecasts, moves, reshards }, { from
     };
   });
   rows = rows.sort((a, b) => b.peak - a.peak).slice(0, ROWS_MAX);
-  rows.sort((a, b) => a.shard.firstSlot - b.shard.firstSlot);
+  rows.sort((a, b) => a.firstSlot - b.firstSlot);
+  return mapOf(rows, { fromMs, toMs: nowMs, isLive });
+}
+
+/** @param {Row[]} rows
+ * @param {import('./range.js').Period} period
+ * @returns {DemandMap} */
+export function mapOf(rows, { fromMs, toMs: nowMs, isLive }) {
   const toMs = Math.max(nowMs, ...rows.map(row => row.coming.at(-1)?.endMs ?? nowMs));
   return { rows, isLive, highest: Math.max(0, ...rows.map(row => row.peak)), fromMs, nowMs, toMs };
 }
@@ -69,7 +79,7 @@ export function drawMap(canvas, map) {
   map.rows.forEach((row, i) => {
     const top = i * place.row;
     pen.fillStyle = colour('--faint');
-    pen.fillText(`${row.shard.id}  ${row.shard.leader ?? 'no leader'}`, 0, top + place.row / 2, place.x(0) - 6);
+    pen.fillText(row.label, 0, top + place.row / 2, place.x(0) - 6);
     drawCells(pen, map, place, { points: row.past, top, colour: colour('--past'), from: 0, to: place.now });
     drawCells(pen, map, place, { points: row.coming, top, colour: colour('--coming'), from: place.now, to: Infinity });
     pen.fillStyle = colour('--hurts');
@@ -92,8 +102,7 @@ export function pointedAt(canvas, map, { offsetX, offsetY }) {
   const [points, source] = offsetX < place.now ? [row.past, 'measured'] : [row.coming, 'forecast'];
   const point = points.find(one => place.x(one.unixMs) <= offsetX && offsetX < place.x(one.endMs));
   const parts = [
-    `Shard ${row.shard.id} on ${row.shard.leader ?? 'no leader'}`
-      + (point ? `, ${moment(point.unixMs)}: ${count(point.value)} requests/s ${source}` : ''),
+    row.title + (point ? `, ${moment(point.unixMs)}: ${count(point.value)} requests/s ${source}` : ''),
     ...row.moves.map(move => `${move.to} took over from ${move.from} at ${moment(move.endedUnixMs)}`),
     ...row.marks.map(mark => mark.text),
   ];

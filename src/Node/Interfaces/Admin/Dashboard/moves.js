@@ -5,12 +5,16 @@ import { read } from './api.js';
 import { bytes, moment, move, percent, span, words } from './format.js';
 import { element, show, table } from './elements.js';
 import { byClusterSize } from './panels.js';
-import { link } from './text.js';
+import { link, withCode } from './text.js';
 
 const ENDED_MAX = 12;
 
+const older = element('input', { type: 'checkbox' });
+
 const MOVE_COLUMNS = [['Move', 'name'], ['Began'], ['Stage'], ['Took', 'number'], ['Sent', 'number'],
   ['Reason and outcome', 'words']];
+
+const STYLES = { Done: 'ok', Failed: 'problem' };
 
 /** Kinds of moves that copy a shard's data. */
 const COPYING = ['replicaMove', 'addReplica'];
@@ -47,7 +51,8 @@ export function movesPanel(concerns) {
     const begin = concerns ? null : actionButton('migrate', 'Move a shard …');
     showMoves(concerns ? migrations.filter(concerns) : migrations, history, cluster.unixMs, begin);
   }
-  return { id: 'moves', title: 'Moves', everyMs: byClusterSize, refresh };
+  const controls = [element('label', {}, older, ' Show older moves')];
+  return { id: 'moves', title: 'Moves', controls, everyMs: byClusterSize, refresh };
 }
 
 /** @param history Recommendations that ended, with what came of them. */
@@ -55,17 +60,17 @@ function showMoves(migrations, history, nowMs, begin) {
   const outcomes = new Map(history.filter(row => row.migrationId != null).map(row => [row.migrationId, row.help]));
   const running = migrations.filter(one => one.endedUnixMs == null);
   const ended = migrations.filter(one => one.endedUnixMs != null)
-    .sort((a, b) => b.endedUnixMs - a.endedUnixMs).slice(0, ENDED_MAX);
+    .sort((a, b) => b.endedUnixMs - a.endedUnixMs).slice(0, older.checked ? undefined : ENDED_MAX);
   if (running.length + ended.length === 0) return show('moves', element('p', { class: 'note' }, 'None yet.'), begin);
   return show('moves', table(
     running.length > 0 ? withActions(MOVE_COLUMNS) : MOVE_COLUMNS,
     [...running, ...ended], one => one.id,
     one => [
       link(`/shards/${one.shard}`, move(one)), moment(one.startedUnixMs),
-      element('span', { class: one.stage === 'Done' ? 'ok' : one.stage === 'Failed' ? 'problem' : 'warning' }, stageOf(one)),
+      element('span', { class: isCancelled(one) ? null : STYLES[one.stage] ?? 'warning' }, stageOf(one)),
       span(Math.max(0, (one.endedUnixMs ?? nowMs) - one.startedUnixMs)),
-      COPYING.includes(one.kind) ? bytes(one.bytesMoved) : '–',
-      reasonOf(one, outcomes.get(one.id)),
+      COPYING.includes(one.kind) && (one.bytesMoved > 0 || one.stage !== 'Failed') ? bytes(one.bytesMoved) : '–',
+      element('span', {}, ...withCode(reasonOf(one, outcomes.get(one.id)))),
       COPYING.includes(one.kind) && CANCELLED_IN.includes(one.stage)
         ? actionButton('cancel', 'Cancel', `${one.id}`, `the move of ${move(one)}`) : null,
     ]), begin);
@@ -88,7 +93,10 @@ function whenOf(row, nowMs) {
   return row.executeUnixMs <= nowMs ? 'now' : `in ${span(row.executeUnixMs - nowMs)}`;
 }
 
+const isCancelled = one => one.stage === 'Failed' && one.problem === 'cancelled';
+
 function stageOf(one) {
+  if (isCancelled(one)) return 'cancelled';
   const part = one.bytesTotal > 0 && one.stage === 'Seeding' ? ` ${percent(one.bytesMoved / one.bytesTotal)}` : '';
   const left = one.secondsLeft == null ? '' : `, ${span(1000 * one.secondsLeft)} left`;
   return `${words(one.stage)}${part}${left}`;
@@ -98,5 +106,5 @@ function reasonOf(one, help) {
   const outcome = help ? ` Outcome: ${VERDICTS[help.verdict] ?? help.verdict}.` : '';
   const slowed = one.slowsWriters ? '; writers are slowed down' : '';
   const limit = one.limitedBy ? ` (limited by ${one.limitedBy}${slowed})` : '';
-  return `${one.problem ?? one.reason}${limit}${outcome}`;
+  return `${(isCancelled(one) ? null : one.problem) ?? one.reason}${limit}${outcome}`;
 }

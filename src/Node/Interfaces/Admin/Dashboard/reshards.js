@@ -19,6 +19,7 @@ const COLUMNS = [['Change', 'name'], ['State'], ['Start'], ['Took', 'number'], [
 /** @type {Record<string, string>} */
 const MODES = {
   automatic: 'Shards are split automatically.',
+  partly: 'Most splits and merges start automatically, but those that wait for approval need an operator.',
   approve: 'The balancer only proposes splits and merges. An operator starts them.',
   off: 'Automatic splits are turned off.',
 };
@@ -37,7 +38,9 @@ export function showReshards({ reshards, proposals, splits }, nowMs) {
     .sort((a, b) => b.startedUnixMs - a.startedUnixMs).slice(0, ENDED_MAX);
   const rows = [
     ...proposals.map(one => proposalRow(one, nowMs)), ...[...running, ...ended].map(one => reshardRow(one, nowMs))];
-  const note = `${rows.length === 0 ? 'None yet. ' : ''}${MODES[splits ?? ''] ?? ''}`;
+  const hasExceptions = splits === 'automatic' && proposals.some(one => one.needsApproval);
+  const mode = hasExceptions ? MODES.partly : MODES[splits ?? ''];
+  const note = `${rows.length === 0 ? 'None yet. ' : ''}${mode ?? ''}`;
   show('reshards', element('p', { class: 'note' }, note),
     rows.length === 0 ? null : table(COLUMNS, rows, () => null, (/** @type {unknown[]} */ row) => row));
 }

@@ -13,6 +13,7 @@ export const ROUTES = [
     path: '/shards', name: 'Shards', load: () => import('./pages/shards.js'), loadOne: () => import('./pages/shard.js'),
   },
   { path: '/balancing', name: 'Balancing and scaling', load: () => import('./pages/balancing.js') },
+  { path: '/gains', name: 'Gains', load: () => import('./pages/gains.js') },
   { path: '/workload', name: 'Workload', load: () => import('./pages/workload.js') },
   {
     path: '/tenants', name: 'Tenants', load: () => import('./pages/tenants.js'),

@@ -2,7 +2,7 @@
 import { read } from './api.js';
 import { element, show, table } from './elements.js';
 import { count, moment } from './format.js';
-import { facts, note } from './text.js';
+import { facts, note, withCode } from './text.js';
 
 /** @typedef {{ fromUnixMs: number, nodes: number, reason: string }} Period */
 /** @typedef {{ mode: string, provider?: string, minNodes: number, maxNodes?: number, schedule: Period[],
@@ -21,7 +21,8 @@ export async function showScaling() {
     ['Node-hours that the schedule saves', count(scaling.plannedNodeHoursSaved)],
     ['Node-hours saved in the last day', count(scaling.nodeHoursSaved)],
   ]);
-  show('scaling', element('p', {}, finding), note(details.join(' ')), summary, schedule.length < 2 ? null : table(
+  const explanation = note(...withCode(details.join(' ')));
+  show('scaling', element('p', {}, finding), explanation, summary, schedule.length < 2 ? null : table(
     COLUMNS, schedule, (/** @type {Period} */ period) => `period ${schedule.indexOf(period)}`,
     (/** @type {Period} */ period) => [moment(period.fromUnixMs), `${period.nodes}`, period.reason]));
 }

@@ -19,6 +19,19 @@ internal sealed class LoadEndpoints(AdminContext context)
         await AdminContext.WriteAsync(http, views, AdminJson.Default.IReadOnlyListSeriesView);
     }
 
+    public async Task SlotsAsync(HttpContext http)
+    {
+        const int secondsMax = 366 * 86_400;
+        Query.Only(http, "last", "ago");
+        var last = (int)Query.Number(http, "last", 3600, (1, secondsMax));
+        var ago = (int)Query.Number(http, "ago", 0, (0, secondsMax));
+        var reading = await context.ReadAsync(http.RequestAborted);
+        if (await context.TryRelayAsync(http, reading))
+            return;
+        var view = new SlotLoadViews(reading, ago == 0 ? context.Source.LatestRound : null, last, ago).All();
+        await AdminContext.WriteAsync(http, view, AdminJson.Default.SlotLoadView);
+    }
+
     public Task ForecastsAsync(HttpContext http) => context.WithRoundAsync(http, (_, round) =>
         AdminContext.WriteAsync(
             http, ForecastViews.All(round, Query.Filter(http, "shards")), AdminJson.Default.IReadOnlyListForecastView));
@@ -55,6 +68,10 @@ internal sealed class LoadEndpoints(AdminContext context)
             return AdminContext.WriteAsync(http, LimitParts(http, view), AdminJson.Default.NodeForecastView);
         });
     }
+
+    public Task GainsAsync(HttpContext http) => context.WithRoundAsync(http, (reading, round) =>
+        AdminContext.WriteAsync(
+            http, GainsViews.Of(reading, round, context.Overloads.Tally), AdminJson.Default.GainsView));
 
     public Task CostsAsync(HttpContext http) => context.WithRoundAsync(http, (reading, round) =>
         AdminContext.WriteAsync(http, CostViews.Of(reading, round), AdminJson.Default.CostView));

@@ -20,7 +20,7 @@ internal sealed record SeriesQuery(SeriesKind Kind, LoadMeasure Measure, int? Id
     private const int LastSecondsMax = 366 * 86_400;
 
     private static readonly (string, SeriesKind)[] Kinds =
-        [.. Enum.GetValues<SeriesKind>().Select(kind => (Words.Camel(kind.ToString()), kind))];
+        [("shard", SeriesKind.Shard), ("node", SeriesKind.Node), ("tenant", SeriesKind.Tenant)];
 
     /// <summary>The length of a time range that ends now, or 0. It replaces the step, which then follows from the range
     /// and the number of points.</summary>

@@ -1,4 +1,5 @@
-using ShardStore.Balancer;
+using ShardStore.Balancer.Gains;
+using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Events;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Balancing;
@@ -16,8 +17,13 @@ internal sealed class OverloadRecorder(IAdminSource source)
     private readonly long _stepMs = NodePast.StepSeconds(source.Loads) * 1000L;
     private ControllerRound? _seen;
     private OverloadLedger? _ledger;
-    private OverloadTally _tally = new(0);
-    private long _lookedUntilMs;
+
+    /// <summary>The totals when this node became the controller.</summary>
+    private BalancingTotals _inherited = new(0);
+    private volatile OverloadTally? _tally;
+
+    /// <summary>Null unless this node is the controller. Any thread may read it.</summary>
+    public OverloadTally? Tally => _tally;
 
     /// <summary>Does nothing before the next round, and where another node is the controller.</summary>
     /// <exception cref="TimeoutException">What is over could not be recorded yet; another look will.</exception>
@@ -25,62 +31,52 @@ internal sealed class OverloadRecorder(IAdminSource source)
     {
         if (source.LatestRound is not { } round)
         {
-            (_ledger, _seen) = (null, null);
+            (_ledger, _seen, _tally) = (null, null, null);
             return;
         }
         if (ReferenceEquals(round, _seen))
             return;
         _seen = round;
         var reading = new ClusterReading(source, await source.ViewAsync(stop));
-        var ledger = _ledger ??= Begin(reading, round);
-        var untilMs = ((round.AtMs / _stepMs) - 1) * _stepMs;
-        foreach (var outlook in round.Decision.Outlooks)
-            ledger.Note(SightOf(outlook, untilMs), round.AtMs);
-        _lookedUntilMs = Math.Max(_lookedUntilMs, untilMs);
-        foreach (var ended in ledger.Ended(reading.View, round.AtMs))
+        var (ledger, tally) = Observe(reading.View, round);
+        foreach (var ended in ledger.Ended(round.AtMs))
         {
             if (ended.End is { } end)
-                await RecordAsync(EventOf(reading.NameOf(ended.Node), ended.AtMs, end), _tally.With(end), stop);
+            {
+                tally = tally.With(end);
+                await RecordAsync(reading, EventOf(reading.NameOf(ended.Node.Value), ended.AtMs, end), tally, stop);
+            }
             ledger.Forget(ended.Node);
         }
         if (IsNearlyForgotten(reading.View))
-            await RecordAsync(new EventFields(EventTypes.OverloadTotals), _tally, stop);
+            await RecordAsync(reading, new EventFields(EventTypes.OverloadTotals), tally, stop);
     }
 
-    private OverloadLedger Begin(ClusterReading reading, ControllerRound round)
+    private (OverloadLedger, OverloadTally) Observe(MetaView view, ControllerRound round)
     {
-        var ledger = new OverloadLedger(_stepMs);
-        foreach (var outlook in round.Decision.Outlooks.Where(outlook => outlook.CurrentFraction > outlook.Threshold))
-            ledger.Ignore(outlook.Node.Value, round.AtMs);
-        _tally = OverloadTally.Of(reading.View.Events) ?? new OverloadTally(round.AtMs);
-        _lookedUntilMs = ((round.AtMs / _stepMs) + 1) * _stepMs;
-        return ledger;
-    }
-
-    /// <param name="outlook">What the round says of the node.</param>
-    /// <param name="untilMs">The steps before it are measured.</param>
-    private NodeSight SightOf(OverloadOutlook outlook, long untilMs)
-    {
-        // One that is here already is no forecast.
-        var due = outlook.CurrentFraction > outlook.Threshold || outlook.BreachMsAct is null
-            ? null : outlook.BreachMsP50 ?? outlook.BreachMsAct;
-        var cpu = NodePast.Cpu(source.Loads, outlook.Node.Value, _lookedUntilMs);
-        long? first = null;
-        long last = 0;
-        for (var i = 0; i < cpu.Values.Length; i++)
+        var tally = _tally ?? OverloadTally.Of(view.Events) ?? new OverloadTally(round.AtMs);
+        // The first round has started its moves before it is seen here.
+        var totals = tally.Totals ?? new BalancingTotals(round.AtMs - 1);
+        if (_ledger is null)
+            (_ledger, _inherited) = (new OverloadLedger(_stepMs), totals);
+        _ledger.Observe(round.Snapshot, round.Decision.Outlooks, MoveCosts.OfPresentShards(view), round.AtMs);
+        _tally = tally = tally with
         {
-            var startMs = cpu.StartUnixMs + (i * _stepMs);
-            if (startMs < _lookedUntilMs || startMs >= untilMs || !(cpu.Values[i] > outlook.Threshold))
-                continue;
-            first ??= startMs;
-            last = startMs + _stepMs;
-        }
-        return new NodeSight(outlook.Node.Value, due, first, last);
+            Totals = MoveCosts.Add(totals, view) with
+            {
+                OverLimit = _inherited.OverLimit.Plus(_ledger.OverLimit),
+                OverCapacity = _inherited.OverCapacity.Plus(_ledger.OverCapacity),
+            },
+        };
+        return (_ledger, tally);
     }
 
-    private async Task RecordAsync(EventFields data, OverloadTally tally, CancellationToken stop)
+    private async Task RecordAsync(
+        ClusterReading reading, EventFields data, OverloadTally tally, CancellationToken stop)
     {
-        var result = await source.ProposeAsync(RecordEvent.Of(data with { Overloads = tally.Counts }), stop);
+        var totals = Features.BalancingTotals.IsEnabledAt(reading.View.Level) ? tally.Totals : null;
+        var result = await source.ProposeAsync(
+            RecordEvent.Of(data with { Overloads = tally.Counts with { Totals = totals } }), stop);
         if (!result.Ok)
             throw new TimeoutException(result.Error);
         _tally = tally;

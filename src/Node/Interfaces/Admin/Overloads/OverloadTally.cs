@@ -1,3 +1,4 @@
+using ShardStore.Balancer.Gains;
 using ShardStore.Node.ClusterState.Events;
 using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Interfaces.Admin.Contracts;
@@ -13,6 +14,9 @@ internal sealed record OverloadTally(long SinceMs)
     public int Missed { get; init; }
     public int InVain { get; init; }
 
+    /// <summary>Null if the last event is from before the upgrade was finalized.</summary>
+    public BalancingTotals? Totals { get; init; }
+
     public OverloadCounts Counts => new(SinceMs, Avoided, Foreseen, Missed, InVain);
 
     /// <summary>Null if no overload has been recorded.</summary>
@@ -24,6 +28,7 @@ internal sealed record OverloadTally(long SinceMs)
                 Foreseen = counts.Foreseen,
                 Missed = counts.Missed,
                 InVain = counts.InVain,
+                Totals = counts.Totals,
             }
             : null;
 

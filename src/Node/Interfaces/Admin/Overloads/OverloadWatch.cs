@@ -14,9 +14,9 @@ internal sealed class OverloadWatch : IAsyncDisposable
     private readonly Task _work;
 
     /// <summary>Begins at once.</summary>
-    public OverloadWatch(IAdminSource source, ILogger logger)
+    public OverloadWatch(OverloadRecorder recorder, ILogger logger)
     {
-        (_recorder, _logger) = (new OverloadRecorder(source), logger);
+        (_recorder, _logger) = (recorder, logger);
         _work = Task.Run(RunAsync);
     }
 

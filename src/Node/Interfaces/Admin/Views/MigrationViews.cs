@@ -53,6 +53,10 @@ internal static class MigrationViews
         var copy = peer?.CatchUp;
         // A leader of a release before 1.5.0 reports only how much of the checkpoint has arrived.
         var rate = copy?.BytesPerSecond ?? (migration.Stage == MigrationStage.Seeding ? moved / seconds : 0);
+        // The leader's estimate stays as it was when the destination stopped.
+        var isStalled = status is not null && !reading.IsReachable(migration.To);
+        if (isStalled)
+            (copy, rate) = (null, 0);
         return new MigrationView
         {
             Id = migration.Id,
@@ -63,7 +67,8 @@ internal static class MigrationViews
             Stage = migration.Stage.ToString(),
             Reason = reading.Names.In(migration.Reason),
             PolicyVersion = migration.PolicyVersion,
-            Problem = migration.Error.Length > 0 ? reading.Names.In(migration.Error) : null,
+            Problem = migration.Error.Length > 0 ? reading.Names.In(migration.Error)
+                : isStalled ? $"{reading.NameOf(migration.To)} is not responding" : null,
             StartedUnixMs = migration.StartedMs,
             StageSinceUnixMs = migration.StageSinceMs,
             EndedUnixMs = migration.IsOver ? migration.EndedMs : null,
@@ -89,6 +94,7 @@ internal static class MigrationViews
     {
         MigrationStage.Seeding => status?.SnapshotBytes ?? 0,
         >= MigrationStage.CatchingUp and <= MigrationStage.Done => migration.Bytes,
-        _ => 0,
+        // Of a copy that was given up, only what went over the wire is on record.
+        _ => migration.WireBytes,
     };
 }

@@ -58,6 +58,9 @@ internal static class OutlookViews
                 + $"{Phrases.Duration(Math.Max(1, (from - round.AtMs) / 1000))} ({Chance(first)})"
             : $"{node} is short of {resource} now: it uses {Words.Percent(first.CurrentFraction)} and its limit is "
                 + Words.Percent(first.Threshold);
+        if (!first.Resource.IsFilled()
+            && new EventReadiness(reading, round).CauseOf(first.Node, fromMs ?? round.AtMs) is { } cause)
+            what += $" because of the announced {Words.Camel($"{cause.Kind}")} \"{cause.Name}\"";
         var others = late.Length switch
         {
             1 => "",

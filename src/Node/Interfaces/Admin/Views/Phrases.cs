@@ -32,8 +32,7 @@ internal static class Phrases
     public static string? Rejected(IReadOnlyList<Contracts.RejectionView> moves) => moves.Count == 0
         ? null
         : "Rejected alternatives: " + string.Join("; ", moves.Select(move =>
-            $"shard {move.Shard}{(move.To.Length > 0 ? $" to {move.To}" : "")}, because {move.Reason} ({move.Code})"))
-            + ".";
+            $"shard {move.Shard}{(move.To.Length > 0 ? $" to {move.To}" : "")}, because {move.Reason}")) + ".";
 }
 
 /// <summary>Names a move inside a sentence.</summary>

@@ -121,8 +121,7 @@ internal sealed class WhyShard(ClusterReading reading, ControllerRound round, Sh
                 MoveKind.RemoveReplica => $"removing the replica on {reading.NameOf(refusal.From.Value)}",
                 _ => $"a move from {reading.NameOf(refusal.From.Value)}{target}",
             };
-            return $"It stays: {move} was rejected because "
-                + $"{RejectionTexts.Of(refusal.Reason)} ({Words.Camel(refusal.Reason.ToString())}).";
+            return $"It stays: {move} was rejected because {RejectionTexts.Of(refusal.Reason)}.";
         }
         var holders = shard.Replicas.Select(replica => replica.Node).ToHashSet();
         var others = round.Decision.Recommendations
@@ -151,7 +150,12 @@ internal sealed class WhyShard(ClusterReading reading, ControllerRound round, Sh
         var (middle, high) = (Nearest(forecast, 0.5), Nearest(forecast, Policy.Triggers.ActQuantile));
         var last = forecast.Steps;
         var minutes = Phrases.Duration(last * forecast.StepSeconds);
-        var state = forecast.State == ForecastState.Ok ? "" : $", {Words.Camel(forecast.State.ToString())}";
+        var state = forecast.State switch
+        {
+            ForecastState.NotEnoughHistory => ", which has too little history yet,",
+            ForecastState.Fallback => ", because the preferred model has failed,",
+            _ => "",
+        };
         return $"Its demand is forecast by {forecast.Method}{state} from {series.HistoryCount} steps: "
             + $"{Phrases.Rate(forecast.At(1, middle))} next, {Phrases.Rate(forecast.At(last, middle))} in {minutes}, "
             + $"at the {high:0.##} quantile {Phrases.Rate(forecast.At(1, high))} and "

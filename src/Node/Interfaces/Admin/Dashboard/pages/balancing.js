@@ -8,7 +8,7 @@ import { outlookOf } from '../outlook.js';
 import { readReshards, showReshards } from '../reshards.js';
 import { showScaling } from '../scaling.js';
 import { sum } from '../series.js';
-import { colored, facts, nodeLink, note, withCode } from '../text.js';
+import { colored, facts, link, nodeLink, note, withCode } from '../text.js';
 
 /** @returns {import('../panels.js').Page} */
 export default () => ({
@@ -47,6 +47,7 @@ function showFacts({ cluster, nodes }) {
 
 /** @param {import('../panels.js').State} state */
 function showOutlook({ cluster }) {
-  show('outlook', outlookOf(cluster), cluster.overloads && note(cluster.overloads.sentence),
+  show('outlook', outlookOf(cluster),
+    note(cluster.overloads?.sentence, ' ', link('/gains', 'What balancing has gained')),
     note(...withCode('`shardstore ctl plan` estimates when capacity runs out in the next days.')));
 }

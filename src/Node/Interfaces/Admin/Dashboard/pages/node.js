@@ -53,7 +53,7 @@ function showFacts(node, nodes) {
     facts([
       ['State', stateOf(node)], ['CPU', percent(load?.cpuShare)], ['Requests/s', count(load?.opsPerSecond)],
       ['Latency, p99', latency(load)], ['Memory', bytes(load?.memoryBytes)],
-      ['Disk space used', percent(load?.diskShare)], ['Shards led', ledBy(node, nodes)],
+      ['Disk used, by all files', percent(load?.diskShare)], ['Shards led', ledBy(node, nodes)],
     ]),
     note(`Clients connect to ${node.host}:${node.port}. Zone: ${node.zone || 'none'}. `,
       `Capacity: ${plural(node.capacityCores, 'core')}. `, load && node.isMetaLeader ? 'It is the controller. ' : '',

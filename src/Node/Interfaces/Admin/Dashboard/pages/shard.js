@@ -2,12 +2,13 @@ import { read } from '../api.js';
 import { namesDown } from '../current.js';
 import { element, show, table } from '../elements.js';
 import { showShardForecast } from '../forecast.js';
-import { bytes, count, latency } from '../format.js';
+import { bytes, count, latency, moment } from '../format.js';
 import { historyPanel, SHARD_MEASURES } from '../history.js';
 import { movesPanel } from '../moves.js';
 import { rangePanel } from '../range.js';
+import { readReshards } from '../reshards.js';
 import { moveButton, readShards, requestsOf, stateOf } from '../shards.js';
-import { colored, facts, nodeLink } from '../text.js';
+import { colored, commaList, facts, nodeLink, note, shardLink, withCode } from '../text.js';
 
 /** @typedef {import('../panels.js').State} State */
 
@@ -17,24 +18,47 @@ export default function shardPage(parameter) {
   const id = /^\d{1,9}$/.test(parameter) ? Number(parameter) : 0;
   /** @param {{ shard?: number, kind: string }} what */
   const concerns = ({ shard, kind }) => shard === id || kind === 'node';
-  /** @type {(task: (shard: Api.ShardView, state: State) => unknown) => (state: State) => Promise<unknown>} */
-  const withShard = task => async state => {
-    const [shard] = await readShards(state.nodes, [id]);
-    if (!shard) throw new Error(`the cluster has no shard ${parameter}; a split or merge may have replaced it`);
-    return task(shard, state);
-  };
+  /** A panel is hidden if the shard does not exist, which the first one explains.
+   * @type {(panel: string, task: (shard: Api.ShardView, state: State) => unknown) =>
+   *   import('../panels.js').PanelSpec} */
+  const ofShard = (panel, task) => ({
+    id: panel,
+    async refresh(state) {
+      const [shard] = await readShards(state.nodes, [id]);
+      document.getElementById(`${panel}-panel`)?.toggleAttribute('hidden', !shard);
+      return shard && task(shard, state);
+    },
+  });
   return {
     title: `Shard ${parameter}`,
     panels: [
-      { id: 'totals', everyMs: 1000, refresh: withShard(showFacts) },
-      { id: 'replicas', title: 'Replicas', refresh: withShard(showReplicas) },
+      { id: 'lineage', refresh: state => showLineage(id, state) },
+      { ...ofShard('totals', showFacts), everyMs: 1000 },
+      { ...ofShard('replicas', showReplicas), title: 'Replicas' },
       rangePanel,
       historyPanel(SHARD_MEASURES, () => ({ kind: 'shard', id, concerns })),
-      { id: 'forecast', title: 'Forecast', refresh: withShard(showForecast) },
-      { id: 'why', title: 'Why the shard is here', refresh: withShard(showWhy) },
+      { ...ofShard('forecast', showForecast), title: 'Forecast' },
+      { ...ofShard('why', showWhy), title: 'Why the shard is here' },
       movesPanel(concerns),
     ],
   };
+}
+
+/** @param {number} id
+ * @param {State} state */
+async function showLineage(id, { nodes }) {
+  const [[shard], { reshards }] = await Promise.all([readShards(nodes, [id]), readReshards()]);
+  const done = reshards.filter(one => ['Retiring', 'Done'].includes(one.stage));
+  const origin = done.find(one => one.children.some(child => child.id === id));
+  const end = done.find(one => one.parents.some(parent => parent.id === id));
+  if (!shard && !end) throw new Error(`the cluster has no shard ${id}; a split or merge may have replaced it`);
+  /** @param {import('../reshards.js').Slots[]} shards */
+  const links = shards => [shards.length === 1 ? 'shard ' : 'shards ', commaList(shards.map(one => shardLink(one.id)))];
+  show('lineage',
+    end && element('p', {}, `A ${end.kind} at ${moment(end.startedUnixMs)} has replaced this shard by `,
+      ...links(end.children), '.'),
+    origin && note(`A ${origin.kind} at ${moment(origin.startedUnixMs)} has created this shard from `,
+      ...links(origin.parents), '.'));
 }
 
 /** @param {Api.ShardView} shard
@@ -77,7 +101,7 @@ async function showWhy(shard) {
   requireServing(shard);
   /** @type {Api.WhyView} */
   const why = await read(`why/${shard.id}`);
-  show('why', ...why.sentences.map(sentence => element('p', {}, sentence)));
+  show('why', ...why.sentences.map(sentence => element('p', {}, ...withCode(sentence))));
 }
 
 /** @param {Api.ShardView} shard */
