@@ -34,8 +34,7 @@ internal sealed class SignalPlan(SimulatedCluster cluster)
     {
         if (Stopping)
             return;
-        if (cluster.Alive.Where(node => node.IsServing).ToArray() is not [_, ..] nodes
-            || !cluster.Alive.All(node => Features.OrderedReaders.IsEnabledAt(node.Core!.Routing.Map.Level)))
+        if (cluster.Alive.Where(node => node.IsServing).ToArray() is not [_, ..] nodes)
         {
             _world.Events.After(100_000, Burst);
             return;

@@ -54,11 +54,3 @@ public enum RejectionReason : byte
     GapTooSmall = 52,
     BelowUrgency = 55,
 }
-
-public static class RejectionReasons
-{
-    /// <summary>Whether older releases do not know the reason, so that it must not be stored while they are members.
-    /// </summary>
-    public static bool IsOfRelease12(this RejectionReason reason) =>
-        reason is RejectionReason.NoFreeNode or RejectionReason.RetryingLater or RejectionReason.BusierThanUsual;
-}

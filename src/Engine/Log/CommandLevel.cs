@@ -1,17 +1,17 @@
 namespace ShardStore.Engine;
 
 /// <summary>Numbers the sets of commands and formats that a cluster may use: in logs, in stores, in the metadata and
-/// between nodes. A cluster reaches the levels up to <see cref="Automatic"/> as soon as every node has reported them.
-/// It reaches a higher level only when an operator finalizes an upgrade, so that the upgrade can be rolled back until
-/// then. <see cref="Features"/> lists what those levels enable.</summary>
+/// between nodes. A running cluster is at <see cref="Previous"/> until an operator finalizes its upgrade, and then at
+/// <see cref="Current"/>. Lower levels occur only in stored log entries, which must be replayed as they were applied.
+/// </summary>
 public static class CommandLevel
 {
     /// <summary>The highest level that this release supports.</summary>
     public const int Current = Release16;
 
-    /// <summary>The highest level that a node may report. Release 1.2.0 takes the lowest reported level as the
-    /// cluster's, and cannot wait for a finalization.</summary>
-    public const int Automatic = Release12;
+    /// <summary>The level of the previous release. Peers below it are rejected, and stored data is raised to it.
+    /// </summary>
+    public const int Previous = Current - 1;
 
     /// <summary>Users, and reasons for vetoes. Level 1 added SETBIT, BITOP, BITFIELD and RESTORE, and hexadecimal
     /// numbers for INCRBYFLOAT.</summary>
@@ -43,7 +43,6 @@ public static class CommandLevel
     };
 
     /// <summary>Completes an error message about something that needs <paramref name="level"/>.</summary>
-    public static string Requirement(int level) => level <= Automatic
-        ? "requires all nodes to be upgraded first"
-        : $"requires release {ReleaseOf(level)}; upgrade all nodes, and then run 'ctl upgrade finalize'";
+    public static string Requirement(int level) =>
+        $"requires release {ReleaseOf(level)}; upgrade all nodes, and then run 'ctl upgrade finalize'";
 }

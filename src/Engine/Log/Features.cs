@@ -12,19 +12,11 @@ public sealed record Feature(int Level, string Description)
     public bool IsEnabledAt(int level) => level >= Level;
 }
 
-/// <summary>Every feature that waits for <c>ctl upgrade finalize</c>. No other code may name a level above
-/// <see cref="CommandLevel.Automatic"/>, so this list is complete.</summary>
+/// <summary>The features of <see cref="CommandLevel.Current"/> wait for <c>ctl upgrade finalize</c>. No other code may
+/// name that level, so their list is complete. A feature of a lower level is always on in a running cluster, and stays
+/// here only if it decides how a stored log entry is replayed.</summary>
 public static class Features
 {
-    public static Feature ReleaseCheck { get; } = new(
-        CommandLevel.Release13, "Nodes of older releases are rejected when they connect or open a data directory.");
-
-    public static Feature NewerReleaseCheck { get; } = new(
-        CommandLevel.Release14, "Nodes of release 1.3.0 are rejected when they connect or open a data directory.");
-
-    public static Feature Release15Check { get; } = new(
-        CommandLevel.Release15, "Nodes of release 1.4.0 are rejected when they connect or open a data directory.");
-
     public static Feature Release16Check { get; } = new(
         CommandLevel.Release16, "Nodes of release 1.5.0 are rejected when they connect or open a data directory.");
 
@@ -49,14 +41,8 @@ public static class Features
     public static Feature LostPublishers { get; } = new(
         CommandLevel.Release16, "Subscribers are disconnected if a node fails that may have had messages for them.");
 
-    public static Feature CompressedBacklog { get; } = new(
-        CommandLevel.Release15, "A move compresses the log that was written while its checkpoint was sent.");
-
     public static Feature MissingKeyWatches { get; } = new(
         CommandLevel.Release14, "EXEC fails if a watched key that was missing has been created and deleted again.");
-
-    public static Feature CorruptionRepair { get; } = new(
-        CommandLevel.Release15, "A node repairs any part of its metadata log, and a shard whose copy was rejected.");
 
     public static Feature RecoveryAccounting { get; } = new(
         CommandLevel.Release14, "A recovery lists incomplete transactions, and never reuses a sequence number.");
@@ -68,45 +54,11 @@ public static class Features
     public static Feature Transactions { get; } = new(
         CommandLevel.Release13, "Transactions, scripts and multi-key commands on the standalone port may span shards.");
 
-    public static Feature IntentParts { get; } = new(
-        CommandLevel.Release14,
-        "A request across shards may change more than 30 MiB in a shard, and locks keys that keep expiring.");
-
     public static Feature Databases { get; } = new(CommandLevel.Release13, "Clients may use other databases than 0.");
-
-    public static Feature DatabaseRules { get; } = new(
-        CommandLevel.Release14, "Access rules may restrict a user to some databases.");
 
     public static Feature ExpiryConflicts { get; } = new(
         CommandLevel.Release14,
         "A write across shards is repeated if a hash field or a listed key that it has read expires meanwhile.");
-
-    public static Feature SubscriberCounts { get; } = new(
-        CommandLevel.Release13, "PUBLISH and PUBSUB on the standalone port count the subscribers of all nodes.");
-
-    public static Feature ConsistentBackups { get; } = new(
-        CommandLevel.Release13, "Backups and exports capture all shards at the same instant.");
-
-    public static Feature DisasterRecovery { get; } = new(
-        CommandLevel.Release13, "Backups can run continuously, and a restore never lowers key versions.");
-
-    public static Feature AuditEvents { get; } = new(
-        CommandLevel.Release15, "The event log shows who has changed the cluster or flushed its data.");
-
-    public static Feature ProxyDrains { get; } = new(
-        CommandLevel.Release15, "Agent checks no longer cancel a drain that an operator has set in HAProxy.");
-
-    public static Feature Autoscaling { get; } = new(
-        CommandLevel.Release13, "The policy's scaling rules can be changed, and the cluster can resize itself.");
-
-    public static Feature GracefulRemoval { get; } = new(
-        CommandLevel.Release14, "A node answers and disconnects its clients before it is removed.");
-
-    public static Feature Tenants { get; } = new(
-        CommandLevel.Release14, "The policy may define tenants, with their own shares, quotas and forecasts.");
-
-    public static Feature ForwardedCharges { get; } = new(
-        CommandLevel.Release15, "Tenants are charged for the work that their requests cause on other nodes.");
 
     public static Feature ShortestPositions { get; } = new(
         CommandLevel.Release15, "Writes, transactions and scripts print positions with the fewest digits.");
@@ -114,45 +66,11 @@ public static class Features
     public static Feature LimitedReadCounts { get; } = new(
         CommandLevel.Release15, "XGROUP limits ENTRIESREAD to the number of entries that were added to the stream.");
 
-    public static Feature Topology { get; } = new(
-        CommandLevel.Release14, "Nodes report their regions, and the links between all zones are measured.");
-
-    public static Feature LoadDetails { get; } = new(
-        CommandLevel.Release14,
-        "The balancer accounts for forwarded requests, maxmemory, evictions, disk reads, slow disks and data growth.");
-
-    public static Feature Distance { get; } = new(
-        CommandLevel.Release14,
-        "Leaders follow the zones of their clients and of the policy, and a move copies from the nearest replica.");
-
-    public static Feature NodeReplacement { get; } = new(
-        CommandLevel.Release14, "A node that has lost its data can rejoin under its name and replace itself.");
-
-    public static Feature RemoteWaiters { get; } = new(
-        CommandLevel.Release13, "A client that waits on another node is served before the pusher's next command.");
-
-    public static Feature RemoteScripts { get; } = new(
-        CommandLevel.Release13, "EVALSHA and SCRIPT KILL on the standalone port reach the scripts of all nodes.");
-
-    public static Feature NoLoopTracking { get; } = new(CommandLevel.Release13, "CLIENT TRACKING accepts NOLOOP.");
-
-    public static Feature LargeMessages { get; } = new(
-        CommandLevel.Release13, "Published messages may be larger than 1 MiB.");
-
     public static Feature CoalescedScriptWrites { get; } = new(
         CommandLevel.Release13, "A script may rewrite more than 2 GiB by changing the same values repeatedly.");
 
-    public static Feature FollowerKeyUses { get; } = new(
-        CommandLevel.Release13, "Reads from followers count as a use of the key for eviction.");
-
     public static Feature LeadersNearClients { get; } = new(
         CommandLevel.Release13, "Leaders move to the node whose standalone port receives their requests.");
-
-    public static Feature ReplicaReads { get; } = new(
-        CommandLevel.Release13, "The standalone port serves reads from the node's own followers.");
-
-    public static Feature InterleavedParts { get; } = new(
-        CommandLevel.Release13, "Small writes overtake a large value of their shard while it is replicated.");
 
     public static Feature Json { get; } = new(CommandLevel.Release13, "Keys may hold JSON documents.");
 
@@ -176,9 +94,6 @@ public static class Features
     public static Feature SurplusArguments { get; } = new(
         CommandLevel.Release14, "JSON and Bloom filter commands that write reject surplus arguments.");
 
-    public static Feature RelayedLinks { get; } = new(
-        CommandLevel.Release15, "Two nodes that cannot reach each other communicate through a third one.");
-
     public static Feature Backlogs { get; } = new(
         CommandLevel.Release16, "Nodes report the requests that wait, and a saturated node is relieved at once.");
 
@@ -194,24 +109,8 @@ public static class Features
     public static Feature VariedFollowers { get; } = new(
         CommandLevel.Release16, "In a new cluster, the shards of one leader have different followers.");
 
-    public static Feature HealthReports { get; } = new(
-        CommandLevel.Release15, "A node whose disk hangs, or that cannot apply the metadata, counts as down.");
-
     public static Feature AbsentNodes { get; } = new(
         CommandLevel.Release15, "An initial node that has never started counts as down, and can be removed.");
-
-    public static Feature QuietConnections { get; } = new(
-        CommandLevel.Release14, "Nodes that do not work together send each other no frames.");
-
-    public static Feature OrderedWrites { get; } = new(
-        CommandLevel.Release14, "The writes of a pipeline become visible in order, also across shards.");
-
-    public static Feature OrderedReaders { get; } = new(
-        CommandLevel.Release15,
-        "Requests that lock their keys see pipelines in order, and pipelined scripts run in parallel.");
-
-    public static Feature UsageTransfers { get; } = new(
-        CommandLevel.Release15, "Eviction tells databases apart, and a new leader learns which keys are hot.");
 
     public static Feature KeyUsage { get; } = new(
         CommandLevel.Release14, "Scripts, and transactions that write, may use OBJECT FREQ and OBJECT IDLETIME.");

@@ -235,7 +235,7 @@ internal static class NodeEvents
     public static IEnumerable<RecordEvent> Of(MetaView view, Func<int, bool> isDown)
     {
         var down = new HashSet<string>();
-        foreach (var data in view.Events.Where(record => record.Kind == EventKinds.Node).Select(e => e.Fields()))
+        foreach (var data in view.Events.Where(record => record.Kind == EventKinds.Node).Select(e => e.Data))
         {
             if (data?.Type == EventTypes.NodeDown)
                 down.Add(data.Node!);

@@ -65,8 +65,7 @@ internal sealed partial class ClientFront(NodeCore core, ILogger logger)
             while (log.TakeEvent() is { } audit)
             {
                 var node = core.Routing.Map.Node(core.Routing.SelfNode)?.Name;
-                if (Features.AuditEvents.IsEnabledAt(core.Meta.State.FinalizedLevel))
-                    core.Teller.Tell(new EventFields(EventTypes.UserAction) { Node = node, Audit = audit });
+                core.Teller.Tell(new EventFields(EventTypes.UserAction) { Node = node, Audit = audit });
             }
         };
         return log;
@@ -85,7 +84,6 @@ internal sealed partial class ClientFront(NodeCore core, ILogger logger)
     {
         var relay = new PublishRelay(core.Hosts.First.Transport, channels, core.Hosts.First.Mailbox.Post)
         {
-            IsAcknowledged = () => core.Routing.Map.Level >= CommandLevel.Release12,
             WatchedNodes = () => Features.LostPublishers.IsEnabledAt(core.Routing.Map.Level)
                 ? [.. core.Routing.Map.Nodes.Select(node => node.Number).Except([core.Routing.SelfNode])] : [],
             NameOf = node => core.Routing.Map.Node(node)?.Name ?? $"node-{node}",

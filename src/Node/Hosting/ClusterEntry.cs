@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
+using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Interfaces.Admin;
 using ShardStore.Node.Interfaces.Admin.Contracts;
@@ -78,7 +79,10 @@ internal static class ClusterEntry
             using var client = new AdminClient(new Uri($"http://{member}"));
             try
             {
-                var json = await client.PostAsync("nodes", request, AdminJson.Default.EntryRequest, stop);
+                if (await IsOutdatedAsync(client, stop))
+                    throw new UsageException($"--join-existing {enter}: {member} {OutdatedPeerException.Reason}");
+                var json = await client.PostAsync(
+                    $"nodes?level={CommandLevel.Current}", request, AdminJson.Default.EntryRequest, stop);
                 return MembershipOf(client.Parse(json, AdminJson.Default.EntryView));
             }
             catch (AdminProblemException unanswered) when (!unanswered.IsFinal)
@@ -88,6 +92,21 @@ internal static class ClusterEntry
             }
         }
         throw problem!;
+    }
+
+    /// <summary>An older cluster would admit this node, and then reject all its connections.</summary>
+    private static async Task<bool> IsOutdatedAsync(AdminClient client, CancellationToken stop)
+    {
+        try
+        {
+            var upgrade = await client.GetAsync("upgrade", AdminJson.Default.UpgradeView, stop);
+            return Version.Parse(upgrade.FormatRelease) < Version.Parse(CommandLevel.ReleaseOf(CommandLevel.Previous));
+        }
+        catch (AdminProblemException problem) when (problem.Type is not null)
+        {
+            // Releases before 1.3.0 lack the route. The request to join reports any other problem.
+            return problem.Type == AdminProblem.KindPrefix + "unknown-path";
+        }
     }
 
     private static EntryRequest RequestOf(NodeOptions options) => new()

@@ -1,5 +1,4 @@
 using ShardStore.Node.ClusterState.Metadata;
-using ShardStore.Node.Control.Consensus;
 using ShardStore.Node.Interfaces.Admin;
 using ShardStore.Node.Network.Transport;
 
@@ -27,10 +26,6 @@ internal sealed class ClusterGuard(
     private volatile ClusterConflict? _suspension;
     private volatile bool _mayBootstrap;
     private volatile int[] _answered = [];
-
-    // Voters of an earlier release, which may have a cluster in their log without knowing it. An empty node connects
-    // only to them, so that every majority includes one, and it votes for no shorter log than its own.
-    private volatile string[] _unprovenDisks = [];
 
     /// <summary>Raised on any thread after <see cref="Conflict"/> has changed.</summary>
     public event Action? Changed;
@@ -70,11 +65,6 @@ internal sealed class ClusterGuard(
         _mayBootstrap = !answers.Any(answer => answer.HasCluster);
         _answered = [.. answers.Where(answer => !answer.HasCluster && answer.Greeting.ClusterId == self.ClusterId)
             .Select(answer => answer.Greeting.Node)];
-        var voters = self.ControlPlane == ControlPlaneKind.Builtin
-            ? BootstrapLayout.MetaVotersMax : OrderGroup.InitialVotersMax;
-        _unprovenDisks = [.. answers
-            .Where(answer => _mayBootstrap && answer.Claim is null && answer.Greeting.Node <= voters)
-            .Select(answer => answer.Greeting.DiskId)];
         PeerAnswer[] against = [.. answers.Where(answer => answer is { HasCluster: true, Rejection: not null })];
         if (against.Length == 0)
             _mayConnect.TrySetResult();
@@ -87,9 +77,9 @@ internal sealed class ClusterGuard(
         var (members, peer) = (_members, answer.Greeting);
         if (!members.Cluster.Exists || !answer.HasCluster)
             return false;
-        if (answer.Claim is { } claim && claim.ClusterId == members.Cluster.ClusterId)
+        if (answer.Claim.ClusterId == members.Cluster.ClusterId)
         {
-            Merge(claim.OlderNodes);
+            Merge(answer.Claim.OlderNodes);
             return false;
         }
         if (!members.Cluster.IsComplete && IsOlder(answer, members.Cluster) && !members.DiskIds.Contains(peer.DiskId)
@@ -99,7 +89,7 @@ internal sealed class ClusterGuard(
             return true;
         }
         // A complete cluster with other initial nodes has only taken over the address.
-        return answer.Claim is { } other && (peer.ClusterId == self.ClusterId || !other.IsComplete);
+        return peer.ClusterId == self.ClusterId || !answer.Claim.IsComplete;
     }
 
     /// <summary>Takes all answers of a search that <see cref="Observe"/> has found to be in conflict.</summary>
@@ -132,8 +122,6 @@ internal sealed class ClusterGuard(
         await _mayConnect.Task.WaitAsync(cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!_mayConnect.Task.IsCompleted)
             throw new PeerProtocolException("this node has not yet ruled out that its cluster already exists");
-        if (IsEmpty && _unprovenDisks is { Length: > 0 } unproven && !unproven.Contains(peer.DiskId))
-            throw new PeerProtocolException("an initial node of an earlier release must take part in the bootstrap");
         var members = _members;
         if (!members.Cluster.Exists || members.DiskIds.Contains(peer.DiskId))
             return;
@@ -147,9 +135,8 @@ internal sealed class ClusterGuard(
 
     /// <summary>Clocks may be wrong, so a cluster that all the same initial nodes have joined also counts as older.
     /// </summary>
-    private bool IsOlder(PeerAnswer answer, ClusterClaim own) => answer.Claim is not { } claim
-        || claim.BootstrappedMs <= own.BootstrappedMs
-        || (claim.IsComplete && answer.Greeting.ClusterId == self.ClusterId);
+    private bool IsOlder(PeerAnswer answer, ClusterClaim own) => answer.Claim.BootstrappedMs <= own.BootstrappedMs
+        || (answer.Claim.IsComplete && answer.Greeting.ClusterId == self.ClusterId);
 
     private bool IsKnownAsOlder(PeerGreeting peer) => _older.Nodes.Any(node => node.DiskId == peer.DiskId);
 
@@ -159,12 +146,6 @@ internal sealed class ClusterGuard(
         limit.CancelAfter(s_askTimeout);
         var at = new HostPort(address.Host, address.Port);
         var answer = await transport.AskAsync(at, limit.Token);
-        // After a restart, an earlier release accepts every node until its metadata has a leader.
-        if (answer is { Claim: null, HasCluster: false })
-        {
-            throw new PeerProtocolException("it has not joined this cluster yet, and its release cannot show that it "
-                + "belongs to no other one; upgrade it to 1.3.0 or later");
-        }
         if (answer is not null)
             return Observe(answer);
         // A peer that is merely slow is asked again when it next connects.

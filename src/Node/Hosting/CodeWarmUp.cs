@@ -73,7 +73,7 @@ internal static class CodeWarmUp
         var change = new MetaChange(new MetaState(), new DiscardingWriter(), Index: 1, NowMs: 1);
         change.Set(new ClusterRecord("", 1, 1, 2, 1, 1) { FoundingNodes = Nodes });
         for (var node = 1; node <= Nodes; node++)
-            change.Set(new NodeRecord(node, "", "", "", 0, 0, 0, "", 1, false) { Level = CommandLevel.Release12 });
+            change.Set(new NodeRecord(node, "", "", "", 0, 0, 0, "", 1, false) { Level = CommandLevel.Current });
         foreach (var shard in BootstrapLayout.Shards(new FoundCluster("", Nodes, Shards: 1, Replicas: Nodes)))
             change.Set(shard);
         return change;

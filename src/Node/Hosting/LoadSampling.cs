@@ -57,7 +57,7 @@ internal sealed class LoadSampling(NodeCore core, NodeSampler sampler, ClusterTe
             var unserved = _unserved.Sample(
                 looks.Select(loop => loop.Backlog), Backlog?.Totals() ?? default, sample.MonotonicMs);
             var node = sample.Node with { UnservedShare = Features.Backlogs.IsEnabledAt(level) ? unserved : null };
-            Publish(sample with { Node = node }, level, health);
+            Publish(sample with { Node = node }, health);
         }
         // A round of forecasts takes many seconds on a node that is short of CPU. It runs in the background, because a
         // node that sends no samples counts as down.
@@ -84,17 +84,11 @@ internal sealed class LoadSampling(NodeCore core, NodeSampler sampler, ClusterTe
         }
     }
 
-    private void Publish(NodeSample sample, int level, HealthReport? health)
+    private void Publish(NodeSample sample, HealthReport? health)
     {
         var led = core.Routing.LedShards;
         var demands = sample.Demands.Where(demand => led.AsSpan().BinarySearch(demand.ShardId) >= 0).ToArray();
-        // An older node cannot read a sample with an error rate, and would consider this node down.
-        var own = level >= CommandLevel.Release12 ? sample.Node : sample.Node with { ErrorsPerSecond = null };
-        var entry = sampler.Entry.Sample(sample, led);
-        own = Features.LoadDetails.IsEnabledAt(level)
-            ? own with { Entry = entry }
-            : own with { Storage = default, LogEntriesPerSecond = 0 };
-        own = Features.HealthReports.IsEnabledAt(level) ? own with { Health = health } : own with { DiskBytes = 0 };
+        var own = sample.Node with { Entry = sampler.Entry.Sample(sample, led), Health = health };
         var nowMs = feed.SampleClock.MonotonicMicros / 1000;
         telemetry.AcceptOwn(own, demands, nowMs);
         feed.Publish(new UtilizationBlock(own, 0, _deltas.Choose(demands, nowMs)), nowMs);

@@ -38,12 +38,8 @@ public sealed class LoopCore
         _leaders = new LeaderReporter(host, meta);
         _members = new MembershipKeeper(host, meta, node.Pace);
         _relief = new DiskRelief(host, Handover, node.Peers);
-        meta.Changed += () => host.Hibernation.IsAllowed = meta.Record.Level >= CommandLevel.Release12;
-        meta.Changed += () => host.Lagging.MayCompress = Features.CompressedBacklog.IsEnabledAt(meta.Record.Level);
         host.Snapshots.PurposeOf = replica => meta.Record.Copies.GetValueOrDefault(replica.Value);
-        meta.Changed += () => host.Snapshots.MayBlameSource = Features.CorruptionRepair.IsEnabledAt(meta.Record.Level);
-        host.Snapshots.Separation = (one, other) =>
-            Features.Distance.IsEnabledAt(meta.Record.Level) ? meta.Record.Places.Separation(one, other) : 0;
+        host.Snapshots.Separation = (one, other) => meta.Record.Places.Separation(one, other);
     }
 
     public ReplicaHost Host { get; }

@@ -59,8 +59,6 @@ public sealed class NodeCore
         // The first loop already has the metadata group.
         Transactions = new TransactionCoordinator(Hosts.All[^1], Gateway.ForwarderOf(seams.Count - 1), first.Events);
         Gateway.RunAcrossShards = Transactions.Submit;
-        var legacy = new LegacyCalls(first, Questions, Routing, Router);
-        Questions.Serve(ShardQuestions.Execute, legacy.Execute);
         new ShardAnswers(Hosts, Meta, Questions).Serve();
         MetadataAnswers.Serve(Questions, Meta);
         SlotLoadQuery.Serve(Questions, SlotHistory);
@@ -82,7 +80,7 @@ public sealed class NodeCore
         _links = new LinkExchange(Metadata);
         StorageQuotas.Attach(Hosts, Tenants);
         var tally = new LeaderTally();
-        Loops = [.. Hosts.All.Select(host => NewLoop(host, founding, tally, legacy))];
+        Loops = [.. Hosts.All.Select(host => NewLoop(host, founding, tally))];
         Changes = new ChangeSurvey(Hosts, Metadata, [.. Loops.Select(loop => loop.Relays)]);
         _scrubs = new ScrubRounds(first, [.. Loops.Select(loop => loop.Scrub.Scrubber)]);
         if (founding.Controller is { } controller)
@@ -150,9 +148,9 @@ public sealed class NodeCore
         Opener.NoteMetadata(Meta.State);
     }
 
-    private LoopCore NewLoop(ReplicaHost host, NodeFounding founding, LeaderTally tally, LegacyCalls legacy)
+    private LoopCore NewLoop(ReplicaHost host, NodeFounding founding, LeaderTally tally)
     {
-        var moved = new MovedShards(Gateway.ForwarderOf(host.Options.Loop), legacy);
+        var moved = new MovedShards(Gateway.ForwarderOf(host.Options.Loop));
         var redirector = new Redirector(host, Routing, Router, moved.Forward);
         var requests = new RequestDispatcher(host, redirector, host.Reads.Holds, _quorums.Of(host.Options.Loop));
         host.Requests = requests;
@@ -172,8 +170,7 @@ public sealed class NodeCore
 
     private bool IsDown(int node) => node == Routing.SelfNode ? Health?.Failure is not null : Routing.IsDown(node);
 
-    private int[] ReadRelays() => Features.RelayedLinks.IsEnabledAt(Meta.State.FinalizedLevel)
-        ? [.. Routing.Map.Nodes.Select(node => node.Number)] : [];
+    private int[] ReadRelays() => [.. Routing.Map.Nodes.Select(node => node.Number)];
 
     /// <summary>What a node has once.</summary>
     private void Tick(long nowMicros)

@@ -151,6 +151,10 @@ public sealed class NodeRuntime : IAsyncDisposable
     internal OpenerThreads Opening { get; }
     internal NodeIntegrations? Integrations { get; set; }
 
+    /// <summary>The addresses of all members that this node's own data knows of.</summary>
+    internal IEnumerable<HostPort> RecordedPeers => _recovered.NodesOf(Core.Meta.State)
+        .Where(node => !string.IsNullOrEmpty(node.PeerHost)).Select(node => new HostPort(node.PeerHost, node.PeerPort));
+
     internal IAdminSource? AdminSource { get; set; }
     internal bool HasStarted { get; private set; }
     internal bool HasFailed => Volatile.Read(ref _fatal) != 0;
@@ -218,7 +222,7 @@ public sealed class NodeRuntime : IAsyncDisposable
         _routes.TunnelTo(node)?.TrySend(TunnelPacket.Bulk, PeerStreams.Channel, bytes)
         ?? Transport.SendStream(node, bytes);
 
-    private TransportOptions NewTransportOptions() => _parts.Transport with
+    internal TransportOptions NewTransportOptions() => _parts.Transport with
     {
         Tls = Options.Tls.Peers == TlsDemand.No ? null : new TlsPeers(Tls!),
         FinalizedLevel = () => Directory.Identity?.FinalizedLevel ?? 0,

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using ShardStore.Engine;
 using ShardStore.Node.Control.Consensus;
 using ShardStore.Node.Control.Recovery;
 using ShardStore.Node.Control.Scaling;
@@ -39,6 +40,7 @@ internal static class NodeStartup
         {
             SettingsInForce.Check(options, node.Identity.ControlPlane);
             await SettingsInForce.CheckAsync(options, node.Core.Meta.State, stop);
+            await DirectoryMigration.RunAsync(node, node.NewTransportOptions(), stop);
             node.Opening.Start();
             PortBinding.Bind("peer-listen", options.PeerListen, node.Transport.Start);
             node.Resp.Listen();
@@ -76,7 +78,10 @@ internal static class NodeStartup
             var identity = await ClusterMembership.OfAsync(options, directory.Identity, logger, stop);
             var files = options.Tls with { Names = [options.Id, options.PeerAnnounce.Host] };
             tls = TlsStore.Open(files, logger);
-            directory.Bind(new NodeIdentity(identity.ClusterId, options.Id, (ulong)identity.Number));
+            directory.Bind(new NodeIdentity(identity.ClusterId, options.Id, (ulong)identity.Number)
+            {
+                FinalizedLevel = CommandLevel.Previous,
+            });
             if (identity.Secret is { } secret)
                 PeerCredentials.Write(options.Dir, secret);
             LostNodeFence.CheckDirectory(options.Dir, directory.Identity!.DiskId);

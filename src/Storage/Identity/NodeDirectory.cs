@@ -79,7 +79,7 @@ public sealed class NodeDirectory : IDisposable
             DiskId = Identity is { DiskId.Length: > 0 } known
                 ? known.DiskId
                 : RandomNumberGenerator.GetHexString(DiskIdDigits, lowercase: true),
-            FinalizedLevel = Identity?.FinalizedLevel ?? 0,
+            FinalizedLevel = Identity?.FinalizedLevel ?? wanted.FinalizedLevel,
         };
         Store(bound);
         // Releases before 1.6.0 created their files with the umask of the shell.

@@ -17,7 +17,7 @@ internal sealed class ApiWalkthrough(TestCluster cluster, ApiRecorder api)
     public async Task RunAsync()
     {
         foreach (var node in cluster.State.Nodes.Values.ToList())
-            cluster.Apply(new ReportNode(node with { Level = CommandLevel.Automatic }));
+            cluster.Apply(new ReportNode(node with { Level = CommandLevel.Previous }));
         cluster.Pass(180, heard: [1, 2, 3, 4]);
         cluster.Decide();
         api.Declare(Post, "cluster/bootstrap", body: null, response: null);
@@ -182,7 +182,7 @@ internal sealed class ApiWalkthrough(TestCluster cluster, ApiRecorder api)
         await api.CallAsync<NodeView>(Delete, "nodes/n2/maintenance");
         await api.CallAsync<NodeView>(Post, "nodes/n2/drain");
         await api.CallAsync<NodeView>(Delete, "nodes/n2/drain");
-        await api.CallAsync<EntryView>(Post, "nodes", new EntryRequest
+        await api.CallAsync<EntryView>(Post, $"nodes?level={CommandLevel.Current}", new EntryRequest
         {
             Name = "n5",
             Host = "10.0.0.5",

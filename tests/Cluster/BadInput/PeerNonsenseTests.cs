@@ -22,7 +22,7 @@ public sealed class PeerNonsenseTests(OneNode node)
 
     [Fact]
     public Task A_greeting_without_end_is_turned_away() =>
-        AssertTurnedAwayAsync([.. "SSPR"u8, 2, 0, 0xFF, 0xFF, .. new byte[16]], "its handshake has 65535 bytes");
+        AssertTurnedAwayAsync([.. "SSPR"u8, 5, 0, 0xFF, 0xFF, .. new byte[16]], "its handshake has 65535 bytes");
 
     [Fact]
     public Task A_damaged_greeting_is_turned_away()
@@ -81,7 +81,7 @@ public sealed class PeerNonsenseTests(OneNode node)
         return greeting[before..];
     }
 
-    private static byte[] Greeting(string cluster, string name, ushort version = 2)
+    private static byte[] Greeting(string cluster, string name, ushort version = 5)
     {
         var bytes = new List<byte>();
         void Add16(int number) => bytes.AddRange([(byte)number, (byte)(number >> 8)]);

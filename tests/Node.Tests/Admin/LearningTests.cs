@@ -2,7 +2,6 @@ using System.Text;
 using ShardStore.Balancer;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
-using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Storage;
@@ -79,37 +78,23 @@ public sealed class LearningTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_record_of_an_older_release_is_stored_verbatim_until_all_nodes_are_upgraded()
+    public void The_record_of_an_older_release_is_stored_verbatim_and_then_replaced()
     {
         const string old = """{"Format":2,"Agent":"6412","State":{"Guard":{"OwnCost":1E-05,"AcquittedAt":null},"""
             + """
             "Arms":[],"Backtest":null},"Choices":[{"AtMs":1,"Arm":"own","Hand":4,"Text":"policy\u0027s \u00B1"}]}
             """;
         Assert.True(_cluster.Apply(new SetLearning(System.Text.Json.JsonElement.Parse(old))).Ok);
-        Start("live", upgraded: TestCluster.Nodes - 1);
-        Run(intervals: 2);
         Assert.Equal(old, StoredText());
         Assert.Null(MetaState.Load(_cluster.Store).Learning);
-        Assert.Contains("1.2.0", (await ViewAsync()).Problem);
 
         Start("live");
         Run(intervals: 1);
         Assert.Equal(1, _cluster.State.Learning!.State.Intervals);
     }
 
-    [Fact]
-    public void The_agents_bounds_are_kept_from_older_nodes()
+    private void Start(string learning)
     {
-        Assert.DoesNotContain(
-            "agent", PolicyCompatibility.For(CommandLevel.Release11, PolicyDocument.Write(BalancingPolicy.Default)));
-        Assert.Throws<PolicyException>(
-            () => PolicyCompatibility.For(CommandLevel.Release11, """{"format":1,"agent":{"movePriceMax":2}}"""));
-    }
-
-    private void Start(string learning, int upgraded = TestCluster.Nodes)
-    {
-        for (var node = 1; node <= upgraded; node++)
-            _cluster.Apply(new ReportNode(_cluster.State.Nodes[node] with { Level = CommandLevel.Release12 }));
         Assert.True(_cluster.Apply(new SetPolicy(
             $$"""{"format":1,"triggers":{"horizonMinutes":4},"execution":"advise","learning":"{{learning}}"}""")).Ok);
     }

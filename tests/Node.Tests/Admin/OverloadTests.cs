@@ -1,4 +1,5 @@
 using ShardStore.Balancer;
+using ShardStore.Node.ClusterState.Events;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Interfaces.Admin.Overloads;
 using ShardStore.Node.Tests.Recommendations;
@@ -48,9 +49,8 @@ public sealed class OverloadTests
         Assert.Null(Tally());
         await LiveAsync(6, 0.3f);
         Assert.Equal((1, 0, 0, 1), Counts());
-        Assert.Contains(_cluster.State.Events.Values, happened =>
-            happened.Text.StartsWith("n1: the overload that was forecast for ", StringComparison.Ordinal)
-            && happened.Text.Contains(" was avoided; since ", StringComparison.Ordinal));
+        Assert.Contains(
+            _cluster.State.Events.Values, each => each.Data is { Type: EventTypes.OverloadAvoided, Node: "n1" });
     }
 
     [Fact]

@@ -20,17 +20,6 @@ public sealed class PlacementEndpointTests : IAsyncLifetime
     public async Task DisposeAsync() => await _bench.DisposeAsync();
 
     [Theory]
-    [InlineData("PUT", "replicas", """{"count":5}""")]
-    [InlineData("POST", "nodes/n2/maintenance", null)]
-    public async Task New_commands_wait_until_all_nodes_can_read_them(string method, string path, string? body)
-    {
-        Upgrade(1, 2, 4);
-        var problem = await _bench.RefusedAsync(new HttpMethod(method), $"/api/v1/{path}", body);
-        Assert.Equal(503, problem.Status);
-        Assert.EndsWith("Upgrade or start n3 first.", problem.Detail);
-    }
-
-    [Theory]
     [InlineData("PUT", "replicas", """{"count":8}""", "count 8: must be a whole number from 1 to 7")]
     [InlineData("PUT", "replicas", "{}", "count 0: must be a whole number from 1 to 7")]
     [InlineData("POST", "nodes/n2/maintenance", """{"minutes":0}""", "minutes 0: must be a whole number from 1 to")]
@@ -40,7 +29,6 @@ public sealed class PlacementEndpointTests : IAsyncLifetime
     [Fact]
     public async Task A_raised_replica_count_shows_as_missing_replicas_and_the_initial_one_does_not_replace_it()
     {
-        Upgrade(1, 2, 3, 4);
         using var answer = await _bench.SendAsync(HttpMethod.Put, "/api/v1/replicas", """{"count":5}""");
         Assert.False(_cluster.Apply(new SetReplicaCount(3) { IsInitial = true }).Ok);
         var view = await _bench.GetAsync("/api/v1/replicas", AdminJson.Default.ReplicaCountView);
@@ -65,7 +53,6 @@ public sealed class PlacementEndpointTests : IAsyncLifetime
     [Fact]
     public async Task Maintenance_survives_a_restart_of_the_node_and_ends_by_itself()
     {
-        Upgrade(1, 2, 3, 4);
         using var answer = await _bench.SendAsync(HttpMethod.Post, "/api/v1/nodes/n2/maintenance", """{"minutes":2}""");
         _cluster.Apply(new ReportNode(_cluster.State.Nodes[2] with { MaintenanceUntilMs = 0 }));
         Assert.Equal(_cluster.WallMs + 120_000, await MaintenanceEndAsync());
@@ -134,12 +121,6 @@ public sealed class PlacementEndpointTests : IAsyncLifetime
             "3 shards elected a new leader; they were led by n1 (2), n4 (1) and are now led by n2 (2), n3 (1)",
             EventText.Of(watch.Look(_cluster.State, _cluster.WallMs + 2_000)!, _cluster.ViewOf(1).Names()));
         Assert.Null(watch.Look(_cluster.State, _cluster.WallMs + 4_000));
-    }
-
-    private void Upgrade(params int[] nodes)
-    {
-        foreach (var node in nodes)
-            _cluster.Apply(new ReportNode(_cluster.State.Nodes[node] with { Level = CommandLevel.Release12 }));
     }
 
     private async Task<AlertView?> AlertAsync(string kind) =>

@@ -14,16 +14,15 @@ public sealed class ReplacementTests
     public ReplacementTests()
     {
         foreach (var node in _cluster.State.Nodes.Values.ToList())
-            _cluster.Apply(new ReportNode(node with { Level = CommandLevel.Automatic }));
+            _cluster.Apply(new ReportNode(node with { Level = CommandLevel.Previous }));
     }
 
     [Theory]
-    [InlineData(true, new[] { 1, 2, 3, 4 }, "can be replaced only once it is down")]
-    [InlineData(true, new[] { 1 }, "has no majority without it")]
-    [InlineData(false, new[] { 1, 3, 4 }, "n2 is already a member; start it with its data")]
-    public async Task A_member_keeps_its_place(bool isFinalized, int[] running, string reason)
+    [InlineData(new[] { 1, 2, 3, 4 }, "can be replaced only once it is down")]
+    [InlineData(new[] { 1 }, "has no majority without it")]
+    public async Task A_member_keeps_its_place(int[] running, string reason)
     {
-        Assert.Contains(reason, (await JoinAsync(isFinalized, running)).Text);
+        Assert.Contains(reason, (await JoinAsync(running)).Text);
         Assert.Equal("n2", _cluster.State.Nodes[2].Name);
     }
 
@@ -33,8 +32,8 @@ public sealed class ReplacementTests
         var former = _cluster.State.Nodes[2];
         _cluster.Apply(new SetMaintenance(2, 900_000));
 
-        Assert.Equal(HttpStatusCode.OK, (await JoinAsync(isFinalized: true, [1, 3, 4])).Status);
-        Assert.Equal(HttpStatusCode.OK, (await JoinAsync(isFinalized: true, [1, 3, 4])).Status);
+        Assert.Equal(HttpStatusCode.OK, (await JoinAsync([1, 3, 4])).Status);
+        Assert.Equal(HttpStatusCode.OK, (await JoinAsync([1, 3, 4])).Status);
 
         Assert.Equal(["n1", "n2-lost-2", "n3", "n4", "n2"], _cluster.State.Nodes.Values.Select(node => node.Name));
         Assert.True(_cluster.State.Nodes[2] is { Draining: true, MaintenanceUntilMs: 0 });
@@ -46,14 +45,12 @@ public sealed class ReplacementTests
     {
         Assert.True(_cluster.Apply(new RecoverCluster([2], [], IsSealed: false, CommandLevel.Current)).Ok);
 
-        Assert.Equal(HttpStatusCode.OK, (await JoinAsync(isFinalized: false, [1, 3, 4])).Status);
+        Assert.Equal(HttpStatusCode.OK, (await JoinAsync([1, 3, 4])).Status);
         Assert.Equal("n2", _cluster.State.Nodes[5].Name);
     }
 
-    private async Task<(HttpStatusCode Status, string Text)> JoinAsync(bool isFinalized, int[] running)
+    private async Task<(HttpStatusCode Status, string Text)> JoinAsync(int[] running)
     {
-        if (isFinalized)
-            _cluster.Apply(new FinalizeUpgrade(CommandLevel.Current, [1, 2, 3, 4]));
         _cluster.Pass(15, heard: running);
         await using var bench = await AdminBench.StartAsync(_cluster.SourceOf(1));
         var request = new EntryRequest
@@ -71,7 +68,8 @@ public sealed class ReplacementTests
         };
         using var http = new HttpClient();
         using var answer = await http.PostAsJsonAsync(
-            $"http://{bench.Server.EndPoint}/api/v1/nodes", request, AdminJson.Default.EntryRequest);
+            $"http://{bench.Server.EndPoint}/api/v1/nodes?level={CommandLevel.Current}", request,
+            AdminJson.Default.EntryRequest);
         return (answer.StatusCode, await answer.Content.ReadAsStringAsync());
     }
 }

@@ -115,15 +115,6 @@ public sealed class ReshardEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_split_waits_until_every_node_is_upgraded()
-    {
-        await using var old = await AdminBench.StartAsync(new TestCluster().SourceOf(1));
-        var problem = await old.RefusedAsync(HttpMethod.Post, Reshards, Split);
-        Assert.Equal(503, problem.Status);
-        Assert.StartsWith("A split requires that all nodes run this release.", problem.Detail);
-    }
-
-    [Fact]
     public async Task A_proposal_is_listed_with_its_command_until_it_starts()
     {
         _cluster.Decide();

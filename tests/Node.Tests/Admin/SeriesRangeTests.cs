@@ -42,16 +42,6 @@ public sealed class SeriesRangeTests
         Assert.Equal(10, new SeriesRange(loads, Start + 120_000, 86_400, 288).Read(s_errors).Values[^1]);
     }
 
-    [Fact]
-    public void A_sample_without_an_error_rate_adds_only_metrics_that_the_previous_release_reads()
-    {
-        var rollups = new LoadRollups(300);
-
-        rollups.Add(new NodeUtilization(1, 1) { RequestMicrosP99 = 900, ReadsPerSecond = 5 }, Start);
-
-        Assert.All(rollups.Keys, key => Assert.InRange(key.Metric, LoadMetric.CpuShare, LoadMetric.OpsPerSecond));
-    }
-
     /// <summary>The history as a node has it that was not the controller.</summary>
     private static LoadKeeper Recorded(int seconds, int everySeconds, Func<int, float> errorsAt)
     {

@@ -50,22 +50,6 @@ public sealed class LevelSeriesTests
     }
 
     [Fact]
-    public void Sizes_and_their_growth_in_a_profile_wait_until_no_rollback_is_possible()
-    {
-        const string policy = """{"format":1,"profiles":[{"shards":[1],"dataGrowthPercentPerDay":5}]}""";
-        var printed = PolicyDocument.Write(
-            PolicyDocument.Parse("""{"format":1,"profiles":[{"shards":[1],"growthPercentPerDay":5}]}"""));
-
-        _cluster.PassSecond(_ => 100, 1e-5f);
-
-        Assert.False(Features.LoadDetails.IsEnabledAt(_cluster.ViewOf(1).Level));
-        Assert.DoesNotContain(new SeriesKey(SeriesKind.Shard, 1, LoadMetric.StoredBytes), _cluster.Loads.Keys());
-        Assert.DoesNotContain("dataGrowth", PolicyCompatibility.For(CommandLevel.Release13, printed));
-        Assert.Throws<PolicyException>(() => PolicyCompatibility.For(CommandLevel.Release13, policy));
-        Assert.Equal(policy, PolicyCompatibility.For(CommandLevel.Release14, policy));
-    }
-
-    [Fact]
     public void A_profile_adds_its_growth_to_the_shard_of_its_tag()
     {
         var policy = PolicyDocument.Parse("""{"format":1,"profiles":[{"tag":"a","dataGrowthPercentPerDay":50}]}""");

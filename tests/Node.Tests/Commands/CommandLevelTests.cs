@@ -3,7 +3,7 @@ using ShardStore.Tests;
 
 namespace ShardStore.Node.Tests.Commands;
 
-/// <summary>While some nodes run an older release.</summary>
+/// <summary>A command is checked and applied at the level of the map that accepted it.</summary>
 public sealed class CommandLevelTests
 {
     [Fact]
@@ -14,7 +14,7 @@ public sealed class CommandLevelTests
         var map = cluster.Map;
         cluster.Map = new ShardMap(
             map.Epoch, map.ClusterId, map.Nodes.SetItem(1, map.Nodes[1] with { Level = 0 }), map.Shards);
-        const string behind = "requires all nodes to be upgraded first";
+        const string behind = "requires release 1.1.0; upgrade all nodes, and then run 'ctl upgrade finalize'";
         const string unfinalized = "requires release 1.3.0; upgrade all nodes, and then run 'ctl upgrade finalize'";
         Script.Run(client,
             $"""
@@ -25,7 +25,6 @@ public sealed class CommandLevelTests
             exec -> -EXECABORT Transaction discarded because of previous errors.
             incrbyfloat n 0x10 -> -ERR value is not a valid float
             set k v -> +OK
-            select 1 -> -ERR SELECT is not allowed in cluster mode; database 1 {unfinalized}
             move k 1 -> -ERR 'move' {unfinalized}
             copy k k db 1 -> -ERR syntax error
             """);

@@ -1,5 +1,4 @@
 using ShardStore.Engine;
-using ShardStore.Node.Shards.Routing;
 using ShardStore.Tests.Redis;
 
 namespace ShardStore.Node.Tests.Commands;
@@ -19,7 +18,7 @@ public sealed class MaintenanceCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public void The_version_follows_the_setting_and_waits_for_an_upgrade_to_be_finalized()
+    public void The_version_follows_the_setting()
     {
         AssertVersion("8.0.5");
         Assert.Contains($"\"modules\", {_client.Call("module list")}", _client.Call("hello"));
@@ -29,11 +28,7 @@ public sealed class MaintenanceCommandTests : IAsyncLifetime
         AssertVersion("7.4.0");
         Assert.EndsWith("'auto' or a version from 7.0 to 8.0.5", _client.Call("config set redis-version 8.2"));
         Assert.Equal("+OK", _client.Call("config set redis-version auto"));
-        _cluster.Map = new ShardMap(4, "test", _cluster.Map.Nodes, _cluster.Map.Shards)
-        {
-            Level = CommandLevel.Release13,
-        };
-        AssertVersion("7.0.15");
+        AssertVersion("8.0.5");
 
         void AssertVersion(string version)
         {

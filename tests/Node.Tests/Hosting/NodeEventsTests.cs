@@ -12,9 +12,9 @@ public sealed class NodeEventsTests
     public void A_node_goes_down_and_comes_back_once_each()
     {
         Assert.Empty(Tell());
-        Assert.Equal(["n2 went down"], Tell(down: 2));
+        Assert.Equal(["n2 nodeDown"], Tell(down: 2));
         Assert.Empty(Tell(down: 2));
-        Assert.Equal(["n2 came back"], Tell());
+        Assert.Equal(["n2 nodeUp"], Tell());
         Assert.Empty(Tell());
     }
 
@@ -24,6 +24,6 @@ public sealed class NodeEventsTests
         var told = NodeEvents.Of(_cluster.ViewOf(1), node => node == down).ToList();
         foreach (var happened in told)
             _cluster.Apply(happened);
-        return [.. told.Select(happened => happened.Text)];
+        return [.. told.Select(happened => $"{happened.Data!.Node} {happened.Data.Type}")];
     }
 }

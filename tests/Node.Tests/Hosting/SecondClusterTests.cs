@@ -1,8 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
 using ShardStore.Node.Hosting;
-using ShardStore.Node.Network.Transport;
-using ShardStore.Node.Tests.Transport;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
 using static ShardStore.Node.Tests.Hosting.InitialNodes;
@@ -60,34 +58,6 @@ public sealed class SecondClusterTests
         Assert.Contains("is bootstrapped", (await InProcessCommand.RunAsync(command)).Checked());
         await nodes.ExpectAsync(2, "set k new", "OK");
         Assert.Contains("has already been bootstrapped", (await InProcessCommand.RunAsync(command)).Errors);
-    }
-
-    [Fact]
-    public async Task A_survivor_that_sends_no_claim_prevents_the_bootstrap_or_suspends_the_new_cluster()
-    {
-        await using var nodes = new InitialNodes(ControlPlaneKind.DotNext, usesFile: false);
-        await using (await StartEarlierReleaseAsync(nodes))
-        {
-            await nodes.StartAsync("new", 2, 3);
-            await UntilAsync(() => nodes.Exits.Count == 2, "the empty nodes still run");
-            Assert.Contains("1 of 2 members reject this node: n2 has lost its data", nodes.Exits[2]);
-            await nodes.StopAsync(2, 3);
-        }
-        await nodes.BootstrapAsync("new", 2, 3);
-        await using (await StartEarlierReleaseAsync(nodes))
-            await AssertSuspendedAsync(nodes, 2, 3);
-    }
-
-    [Fact]
-    public async Task A_new_cluster_does_not_connect_to_an_earlier_release_that_may_not_have_recovered_yet()
-    {
-        await using var nodes = new InitialNodes(ControlPlaneKind.Builtin, usesFile: false);
-        await nodes.BootstrapAsync("new", 2, 3);
-        await using var survivor = await StartEarlierReleaseAsync(nodes);
-        survivor.RecordOf = _ => null;
-        survivor.SetPeers([new PeerAddress(2, "n2", "127.0.0.1", nodes.PeerEndPoint(2).Port)]);
-        await UntilAsync(() => nodes[2].Transport.Counters.ConnectionsRefused >= 3, "the survivor is accepted");
-        Assert.False(nodes[2].Transport.Link(1) is { Connected: true });
     }
 
     [Theory]
@@ -185,27 +155,6 @@ public sealed class SecondClusterTests
         nodes.Host = newHost;
         await nodes.BootstrapAsync("new", 2, 3);
         await nodes.ExpectAsync(2, "set k new", "OK");
-    }
-
-    /// <summary>A transport without a guard has the handshake of release 1.2.0.</summary>
-    private static async Task<TcpPeerTransport> StartEarlierReleaseAsync(InitialNodes nodes)
-    {
-        var logger = NullLogger.Instance;
-        var identity = await ClusterMembership.OfAsync(nodes.OptionsOf(1, "old"), null, logger, default);
-        var options = new TransportOptions
-        {
-            Node = 1,
-            Name = "n1",
-            ClusterId = identity.ClusterId,
-            DiskId = "old-1",
-            Listen = nodes.PeerEndPoint(1),
-        };
-        var transport = new TcpPeerTransport(options, new RecordingReceiver(), new QueuedUtilization(), logger)
-        {
-            RecordOf = node => new PeerRecord($"old-{node}", IsRemoved: false),
-        };
-        transport.Start();
-        return transport;
     }
 
     private static async Task AssertSuspendedAsync(InitialNodes nodes, params int[] members)

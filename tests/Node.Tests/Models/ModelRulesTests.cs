@@ -1,3 +1,4 @@
+using ShardStore.Node.ClusterState.Events;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Tests.Admin;
 
@@ -54,11 +55,12 @@ public sealed class ModelRulesTests
     {
         Load(1);
         Move(ModelStep.Promote, 1);
-        var texts = _cluster.State.Events.Values.Where(entry => entry.Kind == "model").Select(entry => entry.Text);
+        var texts = _cluster.State.Events.Values.Where(entry => entry.Kind == "model")
+            .Select(entry => EventText.Of(entry, new NodeNames([], [])));
         Assert.Equal(
             [
-                "model 1 (test) runs along beside the model of the start",
-                "model 1 (test) acts, the model of the start runs along: because",
+                "Loaded model 1 (test) as the shadow model; the initial model stays active",
+                "Promoted model 1 (test); the initial model is now the shadow model: because",
             ],
             texts);
     }

@@ -29,12 +29,9 @@ public sealed class PlacementRoundTests
     };
 
     [Fact]
-    public void A_silent_node_is_repaired_only_when_every_node_reads_such_moves()
+    public void A_silent_node_is_repaired()
     {
         Pass(301, 1, 2, 3);
-        Assert.Empty(Decide());
-
-        Upgrade();
 
         var starts = Decide();
         Assert.Equal(2, starts.Count(start => start is { From: 4, Recommended.Cause: MoveCause.Repair }));
@@ -94,24 +91,6 @@ public sealed class PlacementRoundTests
 
         Assert.Equal(MigrationStage.Done, _cluster.State.Migrations[id].Stage);
         Assert.Null(_cluster.State.Shards[1].DeliberateMoves);
-    }
-
-    [Theory]
-    [InlineData("repairAfterSeconds", """{ "format": 1, "limits": { "repairAfterSeconds": 10 } }""")]
-    [InlineData("shardBytesMax", """{ "format": 1, "limits": { "shardBytesMax": 1e9 } }""")]
-    [InlineData("splits", """{ "format": 1, "splits": "off" }""")]
-    public void Older_nodes_never_get_a_policy_with_a_newer_field(string field, string changed)
-    {
-        var printed = PolicyDocument.Write(new BalancingPolicy { Mode = BalancerMode.Off });
-
-        var stored = PolicyCompatibility.For(CommandLevel.Release11, printed);
-
-        Assert.DoesNotContain(field, stored);
-        Assert.Equal(printed, PolicyDocument.Write(PolicyDocument.Parse(stored)));
-        Assert.Equal(changed, PolicyCompatibility.For(CommandLevel.Release12, changed));
-        Assert.Contains(
-            "every node runs release 1.2.0",
-            Assert.Throws<PolicyException>(() => PolicyCompatibility.For(CommandLevel.Release11, changed)).Message);
     }
 
     private void Upgrade()

@@ -1,5 +1,6 @@
 using System.Text;
 using ShardStore.Balancer;
+using ShardStore.Node.ClusterState.Events;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Tests.Admin;
 using ShardStore.Storage;
@@ -180,10 +181,11 @@ public sealed class RecordTests
         _cluster.Apply(new VetoRecommendation(2, 60));
         Assert.Equal(
             [
-                "#1 approved: leadership of shard 1 from node 1 to node 2",
-                "#2 vetoed: leadership of shard 2 from node 2 to node 3; the shard stays for 60 min",
+                (EventTypes.RecommendationApproved, new EventMove(MoveKind.LeaderTransfer, 1, 1, 2)),
+                (EventTypes.RecommendationVetoed, new EventMove(MoveKind.LeaderTransfer, 2, 2, 3)),
             ],
-            _cluster.State.Events.Values.Where(entry => entry.Kind == "recommendation").Select(entry => entry.Text));
+            _cluster.State.Events.Values.Where(entry => entry.Kind == "recommendation")
+                .Select(entry => (entry.Data!.Type, entry.Data.Move!)));
     }
 
     private void Number(params int[] shards) =>

@@ -124,7 +124,7 @@ public sealed class SwapTests
         Assert.All(States(), state => Assert.Equal(RecommendationState.Vetoed, state));
         _cluster.Decide();
         Assert.Equal([1, 3], _cluster.Round!.Snapshot.VetoedShards.Select(shard => shard.Value).Order());
-        Assert.EndsWith("; both shards stay for 60 min", _cluster.State.Events.Values.Last().Text);
+        Assert.True(_cluster.State.Events.Values.Last().Data is { Recommendations.Count: 2, Minutes: 60 });
         // A round that has not heard of it numbers no half, and starts none.
         Round(Automatic, Swap(_cluster));
         Assert.Equal([1L, 2L], _cluster.State.Recommendations.Keys);

@@ -2,7 +2,6 @@ using ShardStore.Balancer;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Events;
 using ShardStore.Node.ClusterState.Metadata;
-using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Control.Scaling;
 using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Telemetry;
@@ -28,7 +27,7 @@ public sealed class ScaleDeciderTests
     {
         _decider = new ScaleDecider(_cluster.Telemetry, new CommandProvider("true"), new ScaleTiming());
         foreach (var node in _cluster.State.Nodes.Values.ToList())
-            _cluster.Apply(new ReportNode(node with { Level = CommandLevel.Automatic }));
+            _cluster.Apply(new ReportNode(node with { Level = CommandLevel.Previous }));
         Assert.True(_cluster.Apply(new FinalizeUpgrade(CommandLevel.Current, [1, 2, 3, 4])).Ok);
         _cluster.Apply(new SetPolicy($"{{ {Automatic} }}"));
     }
@@ -84,15 +83,6 @@ public sealed class ScaleDeciderTests
 
         Assert.Null(_cluster.Telemetry.Node(5));
         Assert.DoesNotContain(_cluster.Loads.Keys(), key => key is { Kind: SeriesKind.Node, Id: 5 });
-    }
-
-    [Fact]
-    public void The_scaling_rules_are_kept_from_nodes_of_release_1_2()
-    {
-        var usual = PolicyDocument.Write(BalancingPolicy.Default);
-
-        Assert.DoesNotContain("scaling", PolicyCompatibility.For(CommandLevel.Release12, usual));
-        Assert.Throws<PolicyException>(() => PolicyCompatibility.For(CommandLevel.Release12, $"{{ {Automatic} }}"));
     }
 
     private void Cause(string obstacle)

@@ -117,22 +117,6 @@ public sealed class PublishRelayTests
     }
 
     [Fact]
-    public void During_an_upgrade_only_the_old_format_is_sent()
-    {
-        _sender.IsAcknowledged = false;
-        Publish("news", 1);
-        Advance(10);
-        Assert.Equal(PublishedCodec.Write(ChannelKind.Plain, "news"u8, "1"u8), Assert.Single(_sender.InFlight));
-        Exchange();
-        Advance(PublishOutbox.RetentionMs);
-        _sender.IsAcknowledged = true;
-        Publish("news", 2);
-        Exchange();
-        Assert.Equal([1, 2], _news.Numbers);
-        Assert.Equal(0, _sender.Relay.DroppedCount);
-    }
-
-    [Fact]
     public void A_message_larger_than_a_chunk_arrives_once_and_in_order_although_the_connection_breaks_within_it()
     {
         Publish("news", 0);
@@ -210,7 +194,6 @@ public sealed class PublishRelayTests
             _peer = peer;
             Relay = new PublishRelay(this, Board, run => run())
             {
-                IsAcknowledged = () => IsAcknowledged,
                 WatchedNodes = () => IsWatching ? [peer] : [],
                 Logger = Log,
             };
@@ -220,7 +203,6 @@ public sealed class PublishRelayTests
         public RecordingLogger Log { get; } = new();
         public PublishRelay Relay { get; }
         public Queue<byte[]> InFlight { get; } = new();
-        public bool IsAcknowledged { get; set; } = true;
         public bool IsWatching { get; set; }
 
         public void SetConnected(bool isConnected)

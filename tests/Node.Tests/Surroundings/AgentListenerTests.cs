@@ -41,24 +41,20 @@ public sealed class AgentListenerTests : IAsyncLifetime
     [Fact]
     public async Task A_node_that_can_serve_is_ready_and_one_that_drains_or_is_stuck_is_not()
     {
-        await WaitAsync("ready up 100%\n");
+        await WaitAsync("up 100%\n");
         _cluster.Apply(new SetDraining(2, true));
-        await WaitAsync("ready up 0%\n");
+        await WaitAsync("up 0%\n");
         _source.IsStuck = true;
         await WaitAsync("down #the node's event loop is not responding\n");
         _source.IsStuck = false;
         _cluster.Apply(new SetDraining(2, false));
-        await WaitAsync("ready up 100%\n");
+        await WaitAsync("up 100%\n");
     }
 
     [Fact]
-    public async Task A_drain_in_the_proxy_is_cancelled_only_until_shortly_after_the_upgrade()
+    public async Task A_drain_in_the_proxy_is_not_cancelled()
     {
         var reading = new AgentReading(_source, new OwnOutlook(_source, _relay));
-        Assert.True((await reading.ReadAsync(default)).CancelsDrain);
-        Assert.True(_cluster.Apply(new FinalizeUpgrade(CommandLevel.Current, [1, 2, 3, 4])).Ok);
-        Assert.True((await reading.ReadAsync(default)).CancelsDrain);
-        _cluster.Pass(61, heard: [1, 2, 3, 4]);
         Assert.Equal("up 100%\n", (await reading.ReadAsync(default)).Line);
     }
 
@@ -70,14 +66,14 @@ public sealed class AgentListenerTests : IAsyncLifetime
         _cluster.Decide();
         // The agent may have asked just before that decision, and asks again only after its clock has advanced.
         _cluster.Pass(5, cpuShare: 1.5f, 1, 2, 3, 4);
-        await WaitAsync("ready up 53%\n");
+        await WaitAsync("up 53%\n");
     }
 
     [Fact]
     public async Task What_a_check_sends_first_does_not_cost_it_the_answer()
     {
-        await WaitAsync("ready up 100%\n");
-        Assert.Equal("ready up 100%\n", await AskAsync("are you there?\n"));
+        await WaitAsync("up 100%\n");
+        Assert.Equal("up 100%\n", await AskAsync("are you there?\n"));
     }
 
     private async Task WaitAsync(string line)

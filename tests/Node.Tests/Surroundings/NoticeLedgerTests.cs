@@ -52,15 +52,11 @@ public sealed class NoticeLedgerTests
         Assert.Equal(1_000, Assert.Single(ledger.Due(60_000)).EndedMs);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void The_next_controller_goes_on_where_the_last_one_ended(bool hasFields)
+    [Fact]
+    public void The_next_controller_goes_on_where_the_last_one_ended()
     {
         var events = new[] { s_down.ToEvent(false), s_failed.ToEvent(false), s_failed.ToEvent(true) }
-            .Select((data, place) => hasFields
-                ? new EventRecord(place, 0, EventKinds.Notice, "any wording") { Data = data }
-                : new EventRecord(place, 0, EventKinds.Notice, LegacyEventWriter.Text(data)))
+            .Select((data, place) => new EventRecord(place, 0, EventKinds.Notice, "any wording") { Data = data })
             .Append(new EventRecord(3, 0, EventKinds.Notice, "something else"));
         var ledger = NoticeLedger.After(events);
         ledger.Update([s_down, s_failed], 100_000);

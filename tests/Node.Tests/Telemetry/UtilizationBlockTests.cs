@@ -20,41 +20,16 @@ public class UtilizationBlockTests
         Assert.Equal(block.Demands, read.Demands);
     }
 
-    [Fact]
-    public void The_node_part_is_64_bytes() => Assert.Equal(64, Encode(Sample(0)).Length);
-
     [Theory]
-    [InlineData(null, 3, 128)]
-    [InlineData(2.5f, 4, 132)]
-    public void Only_a_block_with_an_error_rate_uses_version_4(float? errors, int version, int length)
+    [InlineData(null, 6, 174)]
+    [InlineData(0.5f, 7, 178)]
+    public void Only_a_block_with_an_unserved_share_uses_version_7(float? unserved, int version, int length)
     {
-        var block = Sample(2);
-        block = block with { Node = block.Node with { ErrorsPerSecond = errors, IsDamaged = true } };
+        var block = Sample(1);
+        block = block with { Node = block.Node with { UnservedShare = unserved } };
         var bytes = Encode(block);
-        Assert.Equal((version, length), (bytes[0], bytes.Length));
         Assert.True(UtilizationBlock.TryDecode(bytes, out var read, out var consumed, out var error), error);
-        Assert.Equal((block.Node, length), (read!.Node, consumed));
-        Assert.Equal(block.Demands, read.Demands);
-        Assert.False(UtilizationBlock.TryDecode(bytes.AsSpan(..^1), out _, out _, out _));
-    }
-
-    [Fact]
-    public void Only_a_block_with_entry_work_uses_version_5()
-    {
-        var node = Sample(0).Node with { ErrorsPerSecond = 0, IsStarting = true };
-        var block = new UtilizationBlock(node, 0, [new ShardDemand(1, 10, 1) { FollowerReadShare = 0.25f }]);
-        Assert.Equal((4, 100), (Encode(block)[0], Encode(block).Length));
-
-        var storage = new StorageUse(1e9f, true, 3) { CountedBytes = 7, DiskReadsPerSecond = 2, SyncMicrosMean = 900 };
-        block = new UtilizationBlock(
-            node with { Entry = new EntryWork(4, 3, 2, 1), Storage = storage, Loops = 8, LogEntriesPerSecond = 9 }, 0,
-            [block.Demands[0] with { DiskReadsPerSecond = 5, EvictedBytesPerSecond = 6 }]);
-        var bytes = Encode(block);
-
-        Assert.True(UtilizationBlock.TryDecode(bytes, out var read, out var consumed, out var error), error);
-        Assert.Equal((5, block.Node, bytes.Length), (bytes[0], read!.Node, consumed));
-        Assert.Equal(block.Demands, read.Demands);
-        Assert.False(UtilizationBlock.TryDecode(bytes.AsSpan(..^1), out _, out _, out _));
+        Assert.Equal((version, length, block.Node, length), (bytes[0], bytes.Length, read!.Node, consumed));
     }
 
     [Fact]
@@ -85,46 +60,12 @@ public class UtilizationBlockTests
         var bytes = Encode(Sample(0));
         bytes[0] = 9;
         Assert.False(UtilizationBlock.TryDecode(bytes, out _, out _, out var error));
-        Assert.Equal("utilization block version 9; this node reads versions 1 to 7", error);
+        Assert.Equal("utilization block version 9; this node reads 6 and 7", error);
     }
 
     [Fact]
-    public void A_block_of_the_version_before_is_read_without_the_disks_fill()
-    {
-        var bytes = Encode(Sample(2));
-        bytes[0] = 1;
-        bytes[1] = 2;
-        BitConverter.TryWriteBytes(bytes.AsSpan(24), 0.25f);
-        Assert.True(UtilizationBlock.TryDecode(bytes, out var block, out _, out var error), error);
-        Assert.Equal(0.25f, block!.Node.MemoryShare);
-        Assert.Equal(0, block.Node.DiskShare);
-        Assert.False(block.Node.IsDiskLow);
-        Assert.Equal(2, block.Demands.Length);
-    }
-
-    [Fact]
-    public void More_demands_than_allowed_are_refused_on_both_sides()
-    {
+    public void More_demands_than_allowed_are_refused() =>
         Assert.Throws<ArgumentException>(() => Encode(Sample(UtilizationBlock.DemandsMax + 1)));
-        // What is sent cannot say more by its version; the one before could.
-        var bytes = new byte[64 * 1024];
-        Encode(Sample(0)).CopyTo(bytes, 0);
-        (bytes[0], bytes[1]) = (2, 65);
-        Assert.False(UtilizationBlock.TryDecode(bytes, out _, out _, out var error));
-        Assert.Contains("at most 64", error);
-    }
-
-    [Fact]
-    public void A_block_of_the_version_before_damage_was_told_is_read_with_one_demand_more()
-    {
-        var bytes = new byte[UtilizationBlock.NodePartBytes + (64 * UtilizationBlock.DemandBytes)];
-        Encode(Sample(0)).CopyTo(bytes, 0);
-        (bytes[0], bytes[1]) = (2, 64);
-        Assert.True(UtilizationBlock.TryDecode(bytes, out var block, out var consumed, out var error), error);
-        Assert.Equal(bytes.Length, consumed);
-        Assert.Equal(64, block!.Demands.Length);
-        Assert.False(block.Node.IsDamaged);
-    }
 
     [Theory]
     [InlineData(float.NaN)]
@@ -195,6 +136,13 @@ public class UtilizationBlockTests
             ReadsPerSecond = 40_000,
             WritesPerSecond = 10_000,
             StoredBytes = 1e9f,
+            ErrorsPerSecond = 2.5f,
+            IsStarting = true,
+            Loops = 8,
+            LogEntriesPerSecond = 9,
+            Entry = new EntryWork(4, 3, 2, 1),
+            Storage = new StorageUse(1e9f, true, 3) { CountedBytes = 7, DiskReadsPerSecond = 2, SyncMicrosMean = 900 },
+            Health = default(HealthReport),
         };
         var demands = Enumerable.Range(1, demandCount).Select(id => new ShardDemand(id, id * 10, id)
         {
@@ -203,6 +151,9 @@ public class UtilizationBlockTests
             CpuMicrosPerSecond = 5000,
             RequestMicrosP99 = 300,
             SizeBytes = 1L << 22,
+            FollowerReadShare = 0.25f,
+            DiskReadsPerSecond = 5,
+            EvictedBytesPerSecond = 6,
         });
         return new UtilizationBlock(node, 250, [.. demands]);
     }

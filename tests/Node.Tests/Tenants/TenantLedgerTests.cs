@@ -1,6 +1,5 @@
 using ShardStore.Balancer;
 using ShardStore.Engine;
-using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Shards.Routing;
 using ShardStore.Node.Shards.Tenants;
@@ -65,16 +64,6 @@ public sealed class TenantLedgerTests
         Assert.Equal(5000, Totals(0).Bytes);
         Report(node: 2, atMicros: 0, shards: [8]);
         Assert.Equal(800, Totals(0).Bytes);
-    }
-
-    [Fact]
-    public void Release_1_3_never_sees_the_fields_of_tenants()
-    {
-        var printed = PolicyDocument.Write(new() { Profiles = [new() { Shards = [1], GrowthPercentPerDay = 1 }] });
-        Assert.DoesNotContain("tenant", PolicyCompatibility.For(CommandLevel.Release13, printed));
-        var refusal = Assert.Throws<PolicyException>(
-            () => PolicyCompatibility.For(CommandLevel.Release13, PolicyDocument.Write(new() { Tenants = [s_shop] })));
-        Assert.StartsWith("policy $.tenants: ", refusal.Message);
     }
 
     private void Report(int node, long atMicros, int[] shards)

@@ -1,7 +1,4 @@
 using System.Net;
-using ShardStore.Balancer;
-using ShardStore.Engine;
-using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Node.Tests.Topology;
@@ -29,18 +26,5 @@ public sealed class ClientZoneTests
                 meters.Add(ref clients[i], addresses[i], loop: 0, shard: 7);
             return meters.Take(asked, seconds * 1_000_000L);
         }
-    }
-
-    [Fact]
-    public void The_topology_section_waits_for_the_end_of_an_upgrade()
-    {
-        const string preferring = """{"format":1,"topology":{"leaderZones":[["a"]]}}""";
-        var printed = PolicyDocument.Write(BalancingPolicy.Default);
-
-        Assert.DoesNotContain("topology", PolicyCompatibility.For(CommandLevel.Release13, printed));
-        Assert.Equal(
-            "$.topology",
-            Assert.Throws<PolicyException>(() => PolicyCompatibility.For(CommandLevel.Release13, preferring)).Path);
-        Assert.Equal(preferring, PolicyCompatibility.For(CommandLevel.Release14, preferring));
     }
 }

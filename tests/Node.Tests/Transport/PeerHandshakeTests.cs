@@ -75,13 +75,13 @@ public sealed class PeerHandshakeTests : IAsyncLifetime
         bytes[4] = 9;
         BitConverter.GetBytes(Crc32C.Compute(bytes.AsSpan(0, bytes.Length - 4))).CopyTo(bytes, bytes.Length - 4);
         await SendAsync(bytes);
-        await _node.Log.Until("it uses protocol version 9, but this node uses version 2");
+        await _node.Log.Until("it uses protocol version 9, but this node uses version 5");
     }
 
     [Theory]
     [InlineData("GET / HTTP/1.1\r\n\r\n", "it does not use the peer protocol (it began with 47455420)")]
-    [InlineData("SSPR\u0002\0\u0008\0abcdefghijkl", "the checksum of its handshake does not match")]
-    [InlineData("SSPR\u0002\0\u0000\u0008", "its handshake has 2048 bytes; the limit is 1024")]
+    [InlineData("SSPR\u0005\0\u0008\0abcdefghijkl", "the checksum of its handshake does not match")]
+    [InlineData("SSPR\u0005\0\u0000\u0008", "its handshake has 2048 bytes; the limit is 1024")]
     [InlineData("SS", "it closed the connection before the handshake")]
     public async Task Nonsense_is_refused(string text, string reason)
     {

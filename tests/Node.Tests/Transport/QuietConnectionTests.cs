@@ -28,17 +28,6 @@ public sealed class QuietConnectionTests
         });
     }
 
-    [Fact]
-    public async Task Every_peer_is_probed_while_a_member_may_run_an_older_release()
-    {
-        await using var first = new TestPeer(1, level: CommandLevel.Release13);
-        await using var second = new TestPeer(2, level: CommandLevel.Release13);
-        await ConnectAndOutlastWatchAsync(first, second);
-        var frames = first.Transport.Counters.FramesSent;
-
-        await FlushUntilAsync(first, () => first.Transport.Counters.FramesSent > frames + 1);
-    }
-
     /// <summary>A relayed sample that is newer than this time makes a node count as alive.</summary>
     [Fact]
     public async Task A_peer_counts_as_heard_until_its_unused_connection_ends()

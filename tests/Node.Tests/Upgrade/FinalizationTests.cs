@@ -6,7 +6,6 @@ using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Node.Network.Transport;
 using ShardStore.Node.Shards.Requests;
-using ShardStore.Node.Shards.Routing;
 using ShardStore.Node.Tests.Admin;
 using ShardStore.Resp;
 using ShardStore.Tests.Fakes;
@@ -24,7 +23,7 @@ public sealed class FinalizationTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         foreach (var node in _cluster.State.Nodes.Values.ToArray())
-            _cluster.Apply(new ReportNode(node with { Level = CommandLevel.Automatic }));
+            _cluster.Apply(new ReportNode(node with { Level = CommandLevel.Previous }));
         var source = _cluster.SourceOf(1);
         source.Answers = Answer;
         _bench = await AdminBench.StartAsync(source);
@@ -36,10 +35,12 @@ public sealed class FinalizationTests : IAsyncLifetime
     public async Task An_upgraded_cluster_keeps_its_level_until_it_is_finalized()
     {
         var before = await StatusAsync();
-        Assert.Equal((false, "1.2.0", "1.2.0"), (before.IsFinalized, before.FormatRelease, before.RollbackRelease));
-        Assert.Equal(Features.All.Select(feature => feature.Description), before.PendingFeatures);
+        Assert.Equal((false, "1.5.0", "1.5.0"), (before.IsFinalized, before.FormatRelease, before.RollbackRelease));
+        Assert.Equal(
+            Features.All.Where(each => each.Level == CommandLevel.Current).Select(each => each.Description),
+            before.PendingFeatures);
         Assert.Contains("ctl upgrade finalize", await ReminderAsync());
-        Assert.Equal(CommandLevel.Release12, _cluster.ViewOf(1).Map.Level);
+        Assert.Equal(CommandLevel.Previous, _cluster.ViewOf(1).Map.Level);
 
         (await _bench.SendAsync(HttpMethod.Post, Finalize)).EnsureSuccessStatusCode().Dispose();
 
@@ -55,18 +56,17 @@ public sealed class FinalizationTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(true, false, 0, "n3 is down")]
-    [InlineData(false, false, 0, "n3 runs release 1.0.0")]
-    [InlineData(false, true, 2, "n3 runs release 1.1.0")]
-    [InlineData(false, true, 3, "n3 runs release 1.2.0")]
-    public async Task A_refused_finalization_changes_nothing(bool isDown, bool isOk, ulong level, string reason)
+    [InlineData(true, "n3 is down")]
+    [InlineData(false, "n3 runs release 1.5.0")]
+    public async Task A_refused_finalization_changes_nothing(bool isDown, string reason)
     {
-        _exceptions[3] = _ => new ControlReply { Id = 0, Ok = isOk, Index = level, IsUnanswered = isDown };
+        var release = new NodeRelease("1.5.0", CommandLevel.Previous);
+        _exceptions[3] = _ => new ControlReply { Id = 0, Ok = !isDown, Release = release, IsUnanswered = isDown };
         var problem = await _bench.RefusedAsync(HttpMethod.Post, Finalize);
         Assert.Equal(409, problem.Status);
         Assert.Contains(reason, problem.Detail);
         Assert.Equal((0, 0), (_directoryLevels.Max(), _cluster.State.FinalizedLevel));
-        Assert.Equal("1.2.0", (await StatusAsync()).RollbackRelease);
+        Assert.Equal("1.5.0", (await StatusAsync()).RollbackRelease);
     }
 
     [Fact]
@@ -86,7 +86,7 @@ public sealed class FinalizationTests : IAsyncLifetime
             request.Kind == ControlKind.PrepareFinalization ? ControlReply.Failure("the disk is full") : null;
         Assert.Contains("the disk is full", (await _bench.RefusedAsync(HttpMethod.Post, Finalize)).Detail);
         var status = await StatusAsync();
-        Assert.Equal((false, "1.2.0", null), (status.IsFinalized, status.FormatRelease, status.RollbackRelease));
+        Assert.Equal((false, "1.5.0", null), (status.IsFinalized, status.FormatRelease, status.RollbackRelease));
         _exceptions.Clear();
         (await _bench.SendAsync(HttpMethod.Post, Finalize)).EnsureSuccessStatusCode().Dispose();
         Assert.True((await StatusAsync()).IsFinalized);
@@ -118,7 +118,7 @@ public sealed class FinalizationTests : IAsyncLifetime
     public void The_finalized_level_survives_a_restarted_and_a_joining_node()
     {
         Assert.True(_cluster.Apply(new FinalizeUpgrade(CommandLevel.Current, [1, 2, 3, 4])).Ok);
-        _cluster.Apply(new ReportNode(_cluster.State.Nodes[2] with { Level = CommandLevel.Automatic }));
+        _cluster.Apply(new ReportNode(_cluster.State.Nodes[2] with { Level = CommandLevel.Previous }));
         _cluster.Apply(new AdmitNode(_cluster.State.Nodes[1] with { Name = "n5", Level = 0 }, "nonce"));
         Assert.Equal(
             (CommandLevel.Current, CommandLevel.Current), (_cluster.State.Level, _cluster.ViewOf(1).Map.Level));
@@ -130,7 +130,7 @@ public sealed class FinalizationTests : IAsyncLifetime
         var meta = new MetaStateMachine(new DictionaryStore(), 0);
         var command = new MetaEnvelope(1, new FoundCluster("cafe", 3, 4, 3));
         meta.Apply(1, JsonSerializer.SerializeToUtf8Bytes(command, MetaJson.Default.MetaEnvelope), null);
-        Assert.Equal(CommandLevel.Automatic, meta.Map.Level);
+        Assert.Equal(CommandLevel.Previous, meta.Map.Level);
     }
 
     [Fact]
@@ -152,16 +152,36 @@ public sealed class FinalizationTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(0, 2)]
-    [InlineData(CommandLevel.Release13, 3)]
-    [InlineData(CommandLevel.Release14, 4)]
-    [InlineData(CommandLevel.Release15, 5)]
+    [InlineData(CommandLevel.Previous, 5)]
     [InlineData(CommandLevel.Current, 6)]
     public void Only_a_finalized_node_sends_a_handshake_that_older_releases_reject(int level, byte version)
     {
         var bytes = new PeerGreeting(2, "n2", "cafe", "") { FinalizedLevel = level }.Encode();
         Assert.Equal(version, bytes[4]);
         Assert.Equal(bytes.Length - PeerGreeting.PrefixBytes, PeerGreeting.ReadPrefix(bytes));
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(4)]
+    public void The_handshake_of_an_older_release_is_rejected_with_the_way_to_upgrade(byte version)
+    {
+        var bytes = new PeerGreeting(2, "n2", "cafe", "").Encode();
+        bytes[4] = version;
+        var refusal = Assert.Throws<OutdatedPeerException>(() => PeerGreeting.ReadPrefix(bytes));
+        Assert.Contains("Upgrade all nodes to 1.5.0", refusal.Message);
+    }
+
+    [Fact]
+    public async Task A_node_of_an_earlier_release_cannot_join()
+    {
+        const string request = """
+            {"name":"n5","host":"h","port":1,"peerHost":"h","peerPort":2,"adminPort":3,"zone":"z","capacityCores":1,
+            "nonce":"n"}
+            """;
+        var problem = await _bench.RefusedAsync(HttpMethod.Post, "/api/v1/nodes", request);
+        Assert.Contains("n5 runs an earlier release", problem.Detail);
+        Assert.Equal(TestCluster.Nodes, _cluster.State.Nodes.Count);
     }
 
     [Fact]
@@ -194,6 +214,6 @@ public sealed class FinalizationTests : IAsyncLifetime
 
     private sealed record FutureCommand : MetaCommand
     {
-        public override Feature RequiredFeature() => Features.ReleaseCheck;
+        public override Feature RequiredFeature() => Features.Release16Check;
     }
 }

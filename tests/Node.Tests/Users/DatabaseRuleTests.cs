@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using ShardStore.Engine;
-using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Interfaces.Server.Commands;
 using ShardStore.Node.Interfaces.Users;
 using ShardStore.Node.Tests.Commands;
@@ -39,13 +38,11 @@ public sealed class DatabaseRuleTests : IAsyncLifetime
     [InlineData("db=5 DB=03,1,1", "off resetchannels db=1,3 -@all")]
     [InlineData("resetdbs", "off resetchannels resetdbs -@all")]
     [InlineData("(&* db=49)", "off resetchannels -@all (&* db=49 -@all)")]
-    public void Only_a_restriction_is_stored_and_it_waits_for_the_upgrade(string rules, string stored)
+    public void Only_a_restriction_is_stored(string rules, string stored)
     {
         var user = UserRules.Apply(new User("app"), rules.Split(' '), AllCommands.Table, out _)!;
         Assert.Equal(stored, user.TellRules());
         Assert.Equal(stored, UserRules.Read("app", stored).TellRules());
-        var change = new SetUsers(ImmutableSortedDictionary<string, string>.Empty.Add("app", stored), Replaces: 0);
-        Assert.Equal(user.HasDatabaseRules ? Features.DatabaseRules : null, change.RequiredFeature());
     }
 
     [Fact]

@@ -69,15 +69,6 @@ public sealed class HibernationTests
     }
 
     [Fact]
-    public void No_shard_sleeps_while_a_member_may_be_too_old_for_it()
-    {
-        Node.Core!.Hosts.Of(_leader.Id).Hibernation.IsAllowed = false;
-        _calm.WaitUntil(() => Replicas.All(group => !group.Raft.IsAsleep));
-        _calm.Run(10 * ElectionMicros);
-        Assert.All(Replicas, group => Assert.False(group.Raft.IsAsleep));
-    }
-
-    [Fact]
     public void Reads_wake_a_shard_without_a_log_entry_and_keep_it_awake()
     {
         var last = _leader.Raft.LastIndex;

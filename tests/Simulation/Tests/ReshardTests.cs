@@ -1,8 +1,10 @@
 using System.Text;
 using ShardStore.Balancer;
+using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Coordination.Cluster;
-using ShardStore.Node.Coordination.Questions;
+using ShardStore.Node.Shards.Requests;
+using ShardStore.Resp;
 using ShardStore.Simulation.Clients;
 using ShardStore.Simulation.Nodes;
 using ShardStore.Storage;
@@ -23,15 +25,19 @@ public sealed class ReshardTests
         node.OnLoop(core => core.Meta.Propose(new StartReshard(ReshardKind.Merge, [1, 2], [], ""), _ => { }));
         _calm.World.Events.RunUntil(_calm.World.NowMicros + 20_000_000, () => IsReady(1) && IsReady(2));
         Assert.True(IsReady(1) && IsReady(2));
-        Answer<byte[]>? answer = null;
-        byte[][] words = [[.. "flushall"u8]];
-        var flush = new ShardCommand(Shard: 2, Slot: -1, Protocol: 2, words);
+        var owner = new Owner();
+        var flush = new ClientRequest(owner);
+        flush.Prepare(protocol: 2);
+        flush.Arguments.Add("flushall"u8);
+        flush.Spec = ShardCommands.Table.Find("flushall"u8)!;
+        (flush.ShardId, flush.Slot, flush.IsWrite, flush.Level) = (2, -1, true, CommandLevel.Current);
 
         node.Group(1)!.Sealer.Seal(node.Core!.Meta.State.Reshards.Active!.Children);
-        node.OnLoop(core => core.Questions.Ask(node.Number, ShardQuestions.Execute, flush, reply => answer = reply));
+        node.OnLoop(core => new RequestSource(core.Router, loop: 0).Submit(flush));
 
-        _calm.WaitUntil(() => answer is not null);
-        Assert.StartsWith($"-REPLACED {Child}:", Encoding.ASCII.GetString(answer!.Value.Value!));
+        _calm.WaitUntil(() => owner.IsCompleted);
+        flush.WriteOutcome();
+        Assert.StartsWith($"-REPLACED {Child}:", Encoding.ASCII.GetString(flush.Reply.Written));
 
         bool IsReady(ulong parent) => node.Group(parent) is { IsReadyLeader: true, Applier.IsBusy: false }
             && node.Group(Child)?.CopyIn is { IsCaughtUp: true };
@@ -127,5 +133,16 @@ public sealed class ReshardTests
         }
 
         public void Dispose() => IsDisposed = true;
+    }
+
+    private sealed class Owner : IRequestOwner
+    {
+        public bool IsGone => false;
+
+        public ReplyBudget? ReplyBudget => null;
+
+        public bool IsCompleted { get; private set; }
+
+        public void OnCompleted(ClientRequest request, int replyBytes) => IsCompleted = true;
     }
 }

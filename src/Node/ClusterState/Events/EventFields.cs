@@ -149,8 +149,8 @@ public sealed record EventReplica(int Shard, long Index = 0, bool? IsIdentical =
 /// <summary>Something that people should be able to look up later.</summary>
 public sealed record EventRecord(long Id, long AtMs, string Kind, string Text)
 {
-    /// <summary>Null for free text and for events stored before all nodes ran 1.2.0. Read it through
-    /// <see cref="LegacyEventReader.Fields"/>, which covers the latter.</summary>
+    /// <summary>Null for free text, and for events that were stored before all nodes ran 1.2.0. Those are shown as
+    /// their text.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public EventFields? Data { get; init; }
 }

@@ -9,7 +9,7 @@ namespace ShardStore.Node.ClusterState.Events;
 internal static class EventText
 {
     public static string Of(EventRecord record, NodeNames names) =>
-        (record.Fields() is { } data ? Of(data, names) : null) ?? record.Text;
+        (record.Data is { } data ? Of(data, names) : null) ?? record.Text;
 
     /// <summary>Null for a type from a later release, whose stored text is shown instead.</summary>
     public static string? Of(EventFields data, NodeNames names) => data.Type switch

@@ -13,7 +13,7 @@ internal sealed partial class NodeNames
     {
         foreach (var record in events.Where(record => record.Kind == EventKinds.Node))
         {
-            if (record.Fields() is { Type: EventTypes.NodeRemoved, NodeNumber: { } number, Node: { } name })
+            if (record.Data is { Type: EventTypes.NodeRemoved, NodeNumber: { } number, Node: { } name })
                 _names[number] = name;
         }
         foreach (var node in nodes)

@@ -3,17 +3,11 @@ using ShardStore.Engine;
 namespace ShardStore.Node.ClusterState.Metadata;
 
 /// <summary>Defines a change stream. The result's id is that of the definition, also if an equal one exists.</summary>
-public sealed record CreateChangeStream(ChangeDefinition Definition) : MetaCommand
-{
-    public override Feature RequiredFeature() => Features.ChangeStreams;
-}
+public sealed record CreateChangeStream(ChangeDefinition Definition) : MetaCommand;
 
 /// <summary>Ends the capture. The streams remain, and a retired definition stands for them until it is deleted too.
 /// </summary>
-public sealed record DeleteChangeStream(long Id) : MetaCommand
-{
-    public override Feature RequiredFeature() => Features.ChangeStreams;
-}
+public sealed record DeleteChangeStream(long Id) : MetaCommand;
 
 /// <summary>What commands do to the <see cref="ChangeCatalog"/>.</summary>
 internal static class ChangeStreamLedger

@@ -1,4 +1,3 @@
-using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Events;
 using ShardStore.Storage;
 
@@ -20,18 +19,13 @@ internal readonly record struct MetaChange(MetaState State, IRecordWriter Store,
 
     public void Forget(RecommendationRecord record) => State.Forget(Store, Index, record.Id);
 
-    public MetaResult Record(EventFields data) =>
-        Record(EventTypes.KindOf(data.Type), LegacyEventWriter.Text(data), data);
+    public MetaResult Record(EventFields data) => Record(RecordEvent.Of(data));
 
-    /// <summary>Adds to the event log. Replicas compare content hashes, so the fields are stored only once every node
-    /// stores them, and the text of an event that an earlier release also writes must never change.</summary>
-    public MetaResult Record(string kind, string text, EventFields? data = null)
+    public MetaResult Record(RecordEvent entry)
     {
         var cluster = State.Cluster!;
-        var isKnownToAll = State.Level >= CommandLevel.Release12
-            || Features.AbsentNodes.IsEnabledAt(State.FinalizedLevel);
-        var stored = isKnownToAll ? data : null;
-        State.Set(Store, Index, new EventRecord(cluster.NextEvent, NowMs, kind, text) { Data = stored });
+        var record = new EventRecord(cluster.NextEvent, NowMs, entry.Kind, entry.Text) { Data = entry.Data };
+        State.Set(Store, Index, record);
         Set(cluster with { NextEvent = cluster.NextEvent + 1 });
         return MetaResult.Success;
     }

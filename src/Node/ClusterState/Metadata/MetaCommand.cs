@@ -56,7 +56,7 @@ namespace ShardStore.Node.ClusterState.Metadata;
 public abstract record MetaCommand
 {
     /// <summary>A node exits when it applies a command that it does not know, so a command is proposed only if the
-    /// cluster has enabled this feature. Null for the commands of release 1.2.0 and those that set the level.</summary>
+    /// cluster has enabled this feature. Null for the commands that the previous release knows.</summary>
     public virtual Feature? RequiredFeature() => null;
 }
 
@@ -135,12 +135,11 @@ public sealed record AppendHistory(byte[] Batch) : MetaCommand
 
 public sealed record RecordEvent(string Kind, string Text) : MetaCommand
 {
-    /// <summary>Earlier releases ignore it, and so does this one until all nodes are upgraded.</summary>
+    /// <inheritdoc cref="EventRecord.Data"/>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public EventFields? Data { get; init; }
 
-    public static RecordEvent Of(EventFields data) =>
-        new(EventTypes.KindOf(data.Type), LegacyEventWriter.Text(data)) { Data = data };
+    public static RecordEvent Of(EventFields data) => new(EventTypes.KindOf(data.Type), data.Type) { Data = data };
 }
 
 /// <summary>A node's addresses, zone or capacity as it has started now.</summary>
@@ -153,17 +152,11 @@ public sealed record AdmitNode(NodeRecord Node, string Nonce) : MetaCommand;
 
 /// <summary>Like <see cref="AdmitNode"/>, for a node whose name still belongs to the member with the number
 /// <paramref name="Lost"/>. That member is renamed and drained.</summary>
-public sealed record ReplaceNode(NodeRecord Node, string Nonce, int Lost) : MetaCommand
-{
-    public override Feature RequiredFeature() => Features.NodeReplacement;
-}
+public sealed record ReplaceNode(NodeRecord Node, string Nonce, int Lost) : MetaCommand;
 
 /// <summary>Creates a record in <paramref name="Zone"/> for each initial node that has not registered, so that it is
 /// repaired, drained and removed like any member that is down.</summary>
-public sealed record RegisterAbsentNodes(string Zone) : MetaCommand
-{
-    public override Feature RequiredFeature() => Features.AbsentNodes;
-}
+public sealed record RegisterAbsentNodes(string Zone) : MetaCommand;
 
 /// <summary>Ends the membership of a node that holds nothing any more. Its number is never used again.</summary>
 public sealed record RemoveNode(int Node) : MetaCommand;
@@ -187,14 +180,7 @@ public sealed record SetLearning(JsonElement Learning) : MetaCommand;
 
 /// <summary>Who may use the cluster from now on: the rules of each user by name. Refused unless it takes the place of
 /// version <paramref name="Replaces"/>; the result's id is the new one.</summary>
-public sealed record SetUsers(ImmutableSortedDictionary<string, string> Rules, long Replaces) : MetaCommand
-{
-    /// <summary>An older release disables a user whose rules it cannot read. Stored rules always have their databases
-    /// between two other words, and no pattern contains a blank.</summary>
-    public override Feature? RequiredFeature() => Rules.Values.Any(rules =>
-        rules.Contains(" db=", StringComparison.Ordinal) || rules.Contains(" resetdbs ", StringComparison.Ordinal))
-        ? Features.DatabaseRules : null;
-}
+public sealed record SetUsers(ImmutableSortedDictionary<string, string> Rules, long Replaces) : MetaCommand;
 
 /// <summary>What a proposer hears. <paramref name="Id"/> is the migration's where one was started, of a swap
 /// that of the half which was named first.</summary>

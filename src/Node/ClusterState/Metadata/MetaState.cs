@@ -95,8 +95,8 @@ public sealed class MetaState
     /// registered, because its release is unknown.</summary>
     public int Level => HasAllInitialNodes ? Nodes.Values.Min(node => node.Level) : 0;
 
-    /// <summary>The level that the cluster was bootstrapped or last finalized at. It is 0 in a cluster that was
-    /// upgraded from release 1.2.0 or older and has not been finalized since.</summary>
+    /// <summary>The level that the cluster was bootstrapped or last finalized at. In stored data of an older
+    /// release it is below <see cref="CommandLevel.Previous"/>, until the first controller has raised it.</summary>
     public int FinalizedLevel => Cluster?.FinalizedLevel ?? 0;
 
     public bool HasAllInitialNodes => Cluster is not null && Nodes.Count > 0 && !UnregisteredNodes.Any();
@@ -276,7 +276,7 @@ public sealed class MetaState
             Retired = Reshards.Retired,
             Changes = Cluster?.Changes ?? ChangeCatalog.Empty,
             // A node can lead a shard before it has learned of any registration.
-            Level = Nodes.Values.Min(node => (int?)node.Level) ?? Math.Max(CommandLevel.Automatic, FinalizedLevel),
+            Level = Math.Max(CommandLevel.Previous, Nodes.Values.Min(node => (int?)node.Level) ?? FinalizedLevel),
         };
     }
 

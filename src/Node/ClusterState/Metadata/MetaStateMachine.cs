@@ -106,7 +106,7 @@ public sealed class MetaStateMachine : IGroupMachine
             SetMaintenance maintenance => MemberLedger.Maintain(Change, maintenance),
             SetReplicaCount replicas => Set(replicas),
             AppendHistory history => Append(history),
-            RecordEvent entry => Change.Record(entry.Kind, entry.Text, entry.Data),
+            RecordEvent entry => Change.Record(entry),
             ReportNode report => MemberLedger.Report(Change, report.Node),
             AdmitNode admit => MemberLedger.Admit(Change, admit.Node, admit.Nonce),
             ReplaceNode replace => MemberLedger.Admit(Change, replace.Node, replace.Nonce, replace.Lost),

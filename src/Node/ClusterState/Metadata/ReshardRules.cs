@@ -13,7 +13,7 @@ public static class ReshardRules
     public static string? Refuse(MetaState state, StartReshard start, long nowMs)
     {
         if (state.Level < CommandLevel.Release12)
-            return "splits and merges need all nodes to have registered with release 1.2.0 or later";
+            return "splits and merges are possible once all initial nodes have joined";
         if (state.Reshards.Active is { } active)
             return $"{Name(active)} is still in progress, and only one split or merge runs at a time";
         if (start.Shards.Length != (start.Kind == ReshardKind.Split ? 1 : 2))

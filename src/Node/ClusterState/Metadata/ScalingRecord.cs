@@ -71,7 +71,4 @@ public sealed record ScalingRecord(long Version, ImmutableList<ClusterSize> Size
 }
 
 /// <summary>Replaces the scaling record, unless another controller has changed it meanwhile.</summary>
-public sealed record SetScaling(long Replaces, ScalingRecord Record, EventFields? Event = null) : MetaCommand
-{
-    public override Feature RequiredFeature() => Features.Autoscaling;
-}
+public sealed record SetScaling(long Replaces, ScalingRecord Record, EventFields? Event = null) : MetaCommand;

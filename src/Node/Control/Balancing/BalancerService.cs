@@ -58,8 +58,7 @@ public sealed class BalancerService(
     /// <summary>Each second on the meta leader: adds the newest samples to the history.</summary>
     public void AddSamples(MetaView view, long nowMonotonicMs, long unixMs)
     {
-        loads.AddSamples(
-            telemetry, nowMonotonicMs, unixMs, SampleAgeMsMax, Features.LoadDetails.IsEnabledAt(view.Level));
+        loads.AddSamples(telemetry, nowMonotonicMs, unixMs, SampleAgeMsMax);
         var second = Observe(view, nowMonotonicMs);
         _policy.Read(view, DefaultPolicy);
         SpeedHistory.Record(loads, _costs.Speeds, view, unixMs);
@@ -205,7 +204,7 @@ public sealed class BalancerService(
                 Entry = entries?.GetValueOrDefault(shard.Id.Value) ?? default,
                 Tenants = _tenantRound.Mixes.GetValueOrDefault(shard.Id.Value, TenantMix.None),
             })],
-            KnowsClientZones = entries is not null && Features.Distance.IsEnabledAt(view.Level),
+            KnowsClientZones = entries is not null,
             JointUses = JointUses,
             VetoedShards = RecommendationKeeper.VetoedShards(view, unixMs),
             Kept = RecommendationKeeper.Kept(view, unixMs),

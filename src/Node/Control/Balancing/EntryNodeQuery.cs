@@ -34,16 +34,10 @@ internal static class EntryNodeQuery
         questions.Serve(s_subnets, subnets => takeBySubnet(subnets));
     }
 
-    /// <summary>
-    /// Does not call back while older nodes may be members, because they cannot read the resulting moves. A policy has
-    /// subnets only once all nodes can answer for them.
-    /// </summary>
     public static void Ask(
         QuestionExchange questions, ShardMap map, ImmutableArray<ClientSubnet> subnets,
         Action<IReadOnlyDictionary<int, EntryNode>> done)
     {
-        if (!Features.LeadersNearClients.IsEnabledAt(map.Level))
-            return;
         questions.Gather(map.Nodes.Select(node => node.Number), s_rates, default, answers =>
         {
             var rates = answers.SelectMany(each => each.Answer.Value ?? [], (each, row) => (map.Node(each.Node)!, row));

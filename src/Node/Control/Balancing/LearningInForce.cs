@@ -1,6 +1,5 @@
 using ShardStore.Balancer;
 using ShardStore.Balancer.Learning;
-using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Shards.Telemetry;
 
@@ -59,9 +58,8 @@ internal sealed class LearningInForce(ClusterTelemetry telemetry, LoadKeeper loa
     /// <summary>This node is no longer the controller.</summary>
     public void StepDown() => (_agent, _unsaved) = (null, null);
 
-    /// <summary>The agent waits for the end of an upgrade, because older nodes cannot read its record.</summary>
     private TuningAgent? AgentOf(MetaView view, BalancingPolicy policy) =>
-        _agent = policy.Learning == LearningMode.Off || view.Level < CommandLevel.Release12 ? null
+        _agent = policy.Learning == LearningMode.Off ? null
             : _agent ?? new TuningAgent(view.Learning?.State ?? new LearningState());
 
     private NodeOutcome OutcomeOf(NodeUtilization sample, AgentRules rules)
@@ -69,7 +67,7 @@ internal sealed class LearningInForce(ClusterTelemetry telemetry, LoadKeeper loa
         // CPU is smoothed as it is for the planner. Otherwise a checkpoint, which makes one second both busy and slow,
         // would look like a knee.
         var cpu = loads.RecentCpu(sample.Node) is [.., var smoothed] ? smoothed : sample.CpuShare;
-        var errors = sample.ErrorsPerSecond ?? 0;
+        var errors = sample.ErrorsPerSecond;
         // Rejected requests are not counted as operations.
         var requests = Math.Max(sample.OpsPerSecond, errors);
         var outcome = NodeOutcome.OfSecond(

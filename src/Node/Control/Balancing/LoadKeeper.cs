@@ -31,10 +31,8 @@ public sealed class LoadKeeper(int stepSeconds)
     /// <summary>Steps of the forecasts that are kept.</summary>
     public int StepsKept => _rollups.Levels.First(level => level.WidthSeconds == StepSeconds).BucketsMax;
 
-    /// <summary>Everything the cluster said of itself within the last seconds. The sizes of shards are left out while a
-    /// rollback to an older release is possible.</summary>
-    public void AddSamples(
-        ClusterTelemetry telemetry, long nowMonotonicMs, long unixMs, long ageMsMax, bool withSizes = false)
+    /// <summary>Everything the cluster said of itself within the last seconds.</summary>
+    public void AddSamples(ClusterTelemetry telemetry, long nowMonotonicMs, long unixMs, long ageMsMax)
     {
         lock (_lock)
         {
@@ -49,8 +47,7 @@ public sealed class LoadKeeper(int stepSeconds)
                     continue;
                 _rollups.Add(demand.Demand, unixMs);
                 var size = new SeriesKey(SeriesKind.Shard, demand.Demand.ShardId, LoadMetric.StoredBytes);
-                if (withSizes)
-                    _rollups.Add(size, unixMs, demand.Demand.SizeBytes);
+                _rollups.Add(size, unixMs, demand.Demand.SizeBytes);
             }
         }
     }

@@ -143,8 +143,7 @@ public sealed class RecommendationKeeper(LoadKeeper loads)
         PolicyVersion = row.PolicyVersion,
         Recommended = new RecommendedStart(
             row.Cause, row.Strategy, round.ForecastOf(row.Shard.Value)?.Method ?? "", row.Expected,
-            [.. row.Alternatives.Where(move => round.Snapshot.MaintainsPlacement || !move.Reason.IsOfRelease12())
-                .Take(RejectedKept)
+            [.. row.Alternatives.Take(RejectedKept)
                 .Select(move => new RejectedTarget(move.Shard.Value, move.To.Value, move.Kind, move.Reason))],
             NeedsApproval(round.Snapshot.Policy, row))
         {

@@ -51,10 +51,10 @@ public sealed class ShardLayouts(LoadKeeper loads)
     /// <summary>Whether any load per slot is known of a shard. Any thread.</summary>
     public bool IsMeasured(ShardEntry shard) => !SlotLoadsOf(shard.Range).IsEmpty;
 
-    /// <summary>The snapshot is left as it is while some node runs a release that cannot split.</summary>
+    /// <summary>The snapshot is left as it is until all initial nodes have joined.</summary>
     public ClusterSnapshot Complete(ClusterSnapshot snapshot, MetaView view, long unixMs)
     {
-        if (view.Level < CommandLevel.Release12)
+        if (!view.HasAllInitialNodes)
             return snapshot;
         var records = view.Shards.ToDictionary(shard => shard.Id);
         var cooledMs = unixMs - (1000.0 * snapshot.Policy.Limits.CooldownSeconds);

@@ -100,7 +100,7 @@ public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads
             CopyBytesPerSecond =
                 _copies.Observe(view.Migrations, policy.Limits.BytesPerSecondMax, view.Policy?.SetMs ?? 0),
             ReplicaCount = view.ReplicaCount,
-            MaintainsPlacement = view.Level >= CommandLevel.Release12,
+            MaintainsPlacement = view.HasAllInitialNodes,
             HasAllSizes = view.Map.Shards.All(shard => telemetry.Demand(shard.Id) is not null),
             Links = [.. view.Links.Where(link => link.RoundTripMicros > 0)
                 .Select(link => new ZoneLink(link.From, link.To, link.RoundTripMicros, link.BandwidthBytesPerSecond))],

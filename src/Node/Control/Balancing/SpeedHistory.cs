@@ -22,8 +22,6 @@ internal static class SpeedHistory
     /// <summary>Called each second on the controller.</summary>
     public static void Record(LoadKeeper loads, NodeSpeeds speeds, MetaView view, long unixMs)
     {
-        if (!Features.LoadDetails.IsEnabledAt(view.Level))
-            return;
         foreach (var node in view.Nodes.Select(node => new NodeId(node.Number)))
         {
             if (speeds.Of(node) is var speed && (speed != 1 || Read(loads, node) is not null))

@@ -89,10 +89,8 @@ public sealed class DotNextConsensus : IMetaConsensus, IOrderedState
         _order.IsVoter && (DirectLeader != 0 || _follower.Leader == 0) ? _order.Voters : [], _settings.Others(),
         _order.IsChanging);
 
-    /// <summary>A leader of release 1.1 lacks <see cref="ReplicationRequest"/>, and is safe with three voters only.
-    /// </summary>
     public int VotersMax =>
-        _machine.State.Level >= CommandLevel.Release12 ? BootstrapLayout.MetaVotersMax : OrderGroup.InitialVotersMax;
+        _machine.State.HasAllInitialNodes ? BootstrapLayout.MetaVotersMax : OrderGroup.InitialVotersMax;
 
     ulong IOrderedState.Position => _commands.Position;
 
@@ -169,7 +167,7 @@ public sealed class DotNextConsensus : IMetaConsensus, IOrderedState
 
     private void WatchFiles()
     {
-        if (Features.CorruptionRepair.IsEnabledAt(_machine.State.Level) && !_host.Space.IsLow)
+        if (_machine.State.Cluster is not null && !_host.Space.IsLow)
             _order.EnableMirrors();
         // No leader sends its log to a node without a vote, which does not need one.
         if (_order.Files is { Corruption: { } corruption } files)

@@ -44,7 +44,6 @@ internal sealed class MirroredFile : IDisposable
 
     private string MirrorPath => _path + ".mirror";
 
-    /// <summary>Must wait until a rollback is impossible: an older release would leave the mirror outdated.</summary>
     public Task AddMirrorAsync() => ChangeAsync(content =>
     {
         if (!HasMirror)

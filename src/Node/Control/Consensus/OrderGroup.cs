@@ -107,7 +107,6 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
         await AnnounceCommitAsync(cluster, token);
     }
 
-    /// <inheritdoc cref="MirroredFile.AddMirrorAsync"/>
     public void EnableMirrors() => _mirrorsEnabled.TrySetResult();
 
     public void Add(int node) => Change(node, async (cluster, token) =>

@@ -177,7 +177,7 @@ public sealed class MigrationDriver(
             _quickLooks = 0;
         else if (Migration.Kind == MoveKind.RemoveReplica && step.IsRequest && !areOthersIntact)
             CheckOthers(status);
-        else if (step.Successor is not null && meta.State.Level >= CommandLevel.Release12)
+        else if (step.Successor is not null)
             TransferIfIntact(step, status);
         else
             Take(step, status);
@@ -199,7 +199,7 @@ public sealed class MigrationDriver(
     }
 
     /// <summary>Only a leader sends checkpoints, so a replica that awaits repair would hand the leadership back.
-    /// Nodes before release 1.2 cannot be asked.</summary>
+    /// </summary>
     private void TransferIfIntact(MigrationStep step, ShardStatus status) =>
         Ask(Migration.To, ShardQuestions.Copy, Migration.Shard, reply =>
         {

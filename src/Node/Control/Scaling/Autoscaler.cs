@@ -57,7 +57,7 @@ internal sealed class Autoscaler(
             return;
         var view = cluster.Meta.View(cluster.Routing.Map);
         _handled = view.Scaling.Operation is null ? round : null;
-        if (!view.IsLeader || !Features.Autoscaling.IsEnabledAt(view.Level)
+        if (!view.IsLeader || !view.HasAllInitialNodes
             || round.Snapshot.Policy.Version != (view.Policy?.Version ?? 0))
             return;
         if (decider.Recommend(round) is { } recommendation)
@@ -86,8 +86,7 @@ internal sealed class Autoscaler(
     {
         if (view.Scaling.Operation is not { Stage: ScaleStage.Draining } drain
             || step.Change?.Record.Operation?.Stage != ScaleStage.Stopping
-            || view.Nodes.FirstOrDefault(node => node.Number == drain.Node) is not { } leaver
-            || !Features.GracefulRemoval.IsEnabledAt(view.Level))
+            || view.Nodes.FirstOrDefault(node => node.Number == drain.Node) is not { } leaver)
         {
             done(step);
             return;

@@ -88,7 +88,7 @@ internal sealed class ScaleDecider(ClusterTelemetry telemetry, IScaleProvider? p
         var errorsMax = Math.Max(ErrorsPerSecondMax, ErrorShareMax * loads.Sum(load => load.OpsPerSecond));
         if (fault is not null)
             _disturbance = (round.AtMs, "a node was unavailable");
-        else if (loads.Sum(load => load.ErrorsPerSecond ?? 0) > errorsMax)
+        else if (loads.Sum(load => load.ErrorsPerSecond) > errorsMax)
             _disturbance = (round.AtMs, "requests were rejected");
         var restart = view.Events.LastOrDefault(happened => happened.Kind == EventKinds.Restart);
         if (restart?.AtMs > _disturbance!.Value.AtMs)

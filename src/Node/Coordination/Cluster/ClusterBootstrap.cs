@@ -21,8 +21,8 @@ public sealed class ClusterBootstrap(
     /// over the zones later.</summary>
     private const long ZonePatienceMicros = 10_000_000;
 
-    /// <summary>How long to wait for the releases of the connected nodes.</summary>
-    private const long ReleasePatienceMicros = 2_000_000;
+    /// <summary>How long to wait for the zones of the connected nodes, if this one has none.</summary>
+    private const long AnswerPatienceMicros = 2_000_000;
 
     /// <summary>How many election timeouts an initial node gets to register, unless it is down sooner.</summary>
     private const int RegistrationTimeouts = 10;
@@ -33,7 +33,6 @@ public sealed class ClusterBootstrap(
     private long? _createdMicros;
     private long _nextMicros;
     private bool _isProposing;
-    private bool _hasOlderNode;
     private bool _hasAllNodes;
 
     /// <summary>Nobody chose the number of shards, so a cluster that this node creates may change it. That can be
@@ -58,7 +57,7 @@ public sealed class ClusterBootstrap(
         if (_isProposing || nowMicros < _nextMicros)
             return;
         if (SplitsByDefault && meta.State.Cluster is { SplitsByDefault: false } created
-            && created.ClusterId == command.ClusterId && meta.State.Level >= CommandLevel.Release12)
+            && created.ClusterId == command.ClusterId && meta.State.HasAllInitialNodes)
             Propose(new EnableSplits());
         else if (AreNodesOverdue(nowMicros))
             Propose(new RegisterAbsentNodes(DefaultZone));
@@ -70,7 +69,7 @@ public sealed class ClusterBootstrap(
 
     private bool AreNodesOverdue(long nowMicros)
     {
-        if (_hasAllNodes || !Features.AbsentNodes.IsEnabledAt(meta.State.FinalizedLevel))
+        if (_hasAllNodes || meta.State.FinalizedLevel < CommandLevel.Previous)
             return false;
         _createdMicros ??= nowMicros;
         _hasAllNodes = meta.State.HasAllInitialNodes;
@@ -86,11 +85,10 @@ public sealed class ClusterBootstrap(
         var waitedMicros = nowMicros - _leadingSinceMicros;
         var awaitsZones = self.Zone != DefaultZone && unknown.Length > 0 && waitedMicros <= ZonePatienceMicros
             && !IsForced;
-        var awaitsReleases = unknown.Except(Awaited).Any() && waitedMicros <= ReleasePatienceMicros;
-        if (!awaitsZones && !awaitsReleases)
+        var awaitsAnswers = unknown.Except(Awaited).Any() && waitedMicros <= AnswerPatienceMicros;
+        if (!awaitsZones && !awaitsAnswers)
         {
-            // With a node of an older release, the cluster starts like one that is being upgraded.
-            var bootstrap = _hasOlderNode ? command : new BootstrapAtLevel(
+            var bootstrap = new BootstrapAtLevel(
                 command.ClusterId, command.NodeCount, command.Shards, command.Replicas, CommandLevel.Current);
             Propose(bootstrap with { Zones = KnownZones() });
             return;
@@ -103,15 +101,13 @@ public sealed class ClusterBootstrap(
     private Action<Answer<NodeDescription>> OnAnswer(int node) => reply =>
     {
         _asking.Remove(node);
-        if (reply.Value is not var (release, zone))
+        if (reply.Value is null)
             return;
-        _zones[node] = zone;
-        _hasOlderNode |= release.SupportedLevel < CommandLevel.Current;
+        _zones[node] = reply.Value.Zone;
         _nextMicros = 0;
     };
 
-    /// <summary>Null unless every node has named its zone. One of an earlier release names none, and would ignore the
-    /// zones in the command.</summary>
+    /// <summary>Null unless every node has named its zone.</summary>
     private string[]? KnownZones()
     {
         string[] zones = [.. Enumerable.Range(1, command.NodeCount).Select(_zones.GetValueOrDefault).OfType<string>()];
@@ -122,8 +118,7 @@ public sealed class ClusterBootstrap(
     /// Only an initial node knows how many: a node that joined later was not started for this.</summary>
     private void RecordReplicaCount(ClusterRecord cluster)
     {
-        if (cluster.ReplicaCount > 0 || self.Number > cluster.FoundingNodes
-            || meta.State.Level < CommandLevel.Release12)
+        if (cluster.ReplicaCount > 0 || self.Number > cluster.FoundingNodes || !meta.State.HasAllInitialNodes)
             return;
         var created = meta.State.ReplicaCount;
         var count = created < cluster.FoundingNodes ? created : Math.Max(created, command.Replicas);

@@ -18,7 +18,7 @@ public sealed class CrossingReporter(IClock clock, MetaGroup meta, SlotCrossings
     {
         // A small shard is split in less than a period, and its cuts are checked once more when the copy ends.
         var isDue = nowMicros >= _nextMicros || meta.State.Reshards.Active is { Stage: ReshardStage.Copying };
-        if (_isProposing || !isDue || meta.State.Level < CommandLevel.Release12)
+        if (_isProposing || !isDue || meta.State.Cluster is null)
             return;
         _nextMicros = nowMicros + PeriodMicros;
         if (crossings.Take() is not [_, ..] slots || Unrecorded(slots) is not [_, ..] ranges)

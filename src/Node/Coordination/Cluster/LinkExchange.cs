@@ -46,7 +46,7 @@ public sealed class LinkExchange
 
     public void Tick(long nowMicros)
     {
-        var collector = Features.Topology.IsEnabledAt(_node.Meta.State.FinalizedLevel) ? _node.Meta.LeaderNode : Self;
+        var collector = _node.Meta.LeaderNode;
         if (collector != _collector)
             (_collector, _pauseMicros) = (collector, FirstPauseMicros);
         if (collector != 0 && nowMicros - _measuredMicros >= _pauseMicros && Nodes.TryGetValue(Self, out var self))

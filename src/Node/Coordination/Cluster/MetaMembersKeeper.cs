@@ -76,8 +76,8 @@ public sealed class MetaMembersKeeper(
             : 0;
         if (leaving != 0)
             return new MetaMemberChange(Remove: 0, AddVoter: furthest, AddListener: leaving);
-        // A vote is added before another is taken away, which needs room that a leader of release 1.1 does not have.
-        if (meta.State.Level < CommandLevel.Release12 || members.Voters.Any(_awaySinceMicros.ContainsKey))
+        // A vote is added before another is taken away.
+        if (!meta.State.HasAllInitialNodes || members.Voters.Any(_awaySinceMicros.ContainsKey))
             return default;
         return voters > wanted ? new MetaMemberChange { AddListener = spread.Surplus(leader: self) }
             : new MetaMemberChange { AddVoter = FurthestOfBest(spread.Replacements(candidates, leader: self)) };

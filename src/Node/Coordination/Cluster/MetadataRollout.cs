@@ -34,12 +34,8 @@ internal sealed partial class MetadataRollout(MetadataAccess access, Question<Em
         }
     }
 
-    public Task WaitAsync(long version)
-    {
-        var map = access.Routing.Map;
-        return map.Level < CommandLevel.Release12 ? Task.CompletedTask
-            : Task.WhenAll(map.Nodes.Select(node => WaitAsync(node, version)));
-    }
+    public Task WaitAsync(long version) =>
+        Task.WhenAll(access.Routing.Map.Nodes.Select(node => WaitAsync(node, version)));
 
     private async Task WaitAsync(NodeEntry node, long version)
     {

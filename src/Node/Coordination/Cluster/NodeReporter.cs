@@ -7,7 +7,7 @@ namespace ShardStore.Node.Coordination.Cluster;
 /// <summary>Keeps this node's own record in the cluster metadata true.</summary>
 public sealed class NodeReporter(IClock clock, MetaGroup meta, NodeRecord self)
 {
-    private NodeRecord _self = self with { Level = CommandLevel.Automatic };
+    private NodeRecord _self = self with { Level = CommandLevel.Previous };
     private const long RetryMicros = 500_000;
     private bool _underWay;
     private long _nextTryMicros;
@@ -25,8 +25,6 @@ public sealed class NodeReporter(IClock clock, MetaGroup meta, NodeRecord self)
             return;
         // Clients know the node by the id that it was first given.
         var now = recorded is null or { IsAbsent: true } ? _self : _self with { HexId = recorded.HexId };
-        if (!Features.Topology.IsEnabledAt(meta.State.FinalizedLevel))
-            now = now with { Region = null };
         if (MemberLedger.Merge(meta.State, now, recorded) == recorded)
         {
             _verified = (recorded, meta.State.FinalizedLevel);

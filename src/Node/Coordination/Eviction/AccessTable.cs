@@ -38,7 +38,6 @@ public sealed class AccessTable(MemoryLimit limit)
     // What another node needs of each entry: the key's hash, with its slot in place of the lowest bits, which the
     // position shows even in the smallest table. It is empty unless the policy uses the table.
     private volatile uint[] _origins = [];
-    private uint _salt;
     private ulong _draws;
 
     /// <summary>A key that is not in the table may have been used elsewhere until this time.</summary>
@@ -58,9 +57,6 @@ public sealed class AccessTable(MemoryLimit limit)
 
     /// <summary>The number of positions for <see cref="Export"/>.</summary>
     internal int ExportableCount => _origins.Length;
-
-    /// <summary>Until then, keys of the same name share an entry, because nodes exchange their checksums.</summary>
-    public void SeparateDatabases() => _salt = DatabaseSalt;
 
     /// <summary>A key keeps the entry that it had before the swap until it is used again.</summary>
     public void NoteSwap(int one, int other) => (_swappedWith[one], _swappedWith[other]) = (other, one);
@@ -92,7 +88,8 @@ public sealed class AccessTable(MemoryLimit limit)
         _entries = Repeated(old, length);
     }
 
-    public uint ChecksumOf(int database, ReadOnlySpan<byte> key) => Crc32C.Compute(key) + ((uint)database * _salt);
+    public static uint ChecksumOf(int database, ReadOnlySpan<byte> key) =>
+        Crc32C.Compute(key) + ((uint)database * DatabaseSalt);
 
     /// <summary>Starts to load a key's bucket, which may span two cache lines.</summary>
     public unsafe void Prefetch(int database, ReadOnlySpan<byte> key) =>

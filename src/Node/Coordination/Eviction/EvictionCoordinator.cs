@@ -50,7 +50,7 @@ public sealed class EvictionCoordinator
 
     internal double Threshold { get; private set; } = double.PositiveInfinity;
 
-    internal bool IsOn => _limit.Policy.Order != EvictionOrder.None && _cluster.Map.Level >= CommandLevel.Release12;
+    internal bool IsOn => _limit.Policy.Order != EvictionOrder.None;
 
     /// <summary>Some node has recently announced a pressure.</summary>
     internal bool IsPressed { get; private set; }
@@ -65,11 +65,7 @@ public sealed class EvictionCoordinator
             Accesses.KeepRecentOnly();
         _limit.CanEvict = IsOn && (!_limit.Policy.IsVolatile || _loops.Any(loop => loop.ExpiringCount > 0));
         Uses.SendToLeaders();
-        if (Features.UsageTransfers.IsEnabledAt(_cluster.Map.Level))
-        {
-            Accesses.SeparateDatabases();
-            _transfer.Tick();
-        }
+        _transfer.Tick();
         if (!IsOn)
             return;
         var pressure = _pressure.Next(_limit.StoredBytes - _loops.Sum(loop => loop.OutdatedBytes), nowMicros);

@@ -112,13 +112,12 @@ public sealed class KeyUses : IKeyUsage
         if (!Counts(spec, request.Options.IsNoTouch))
             return;
         // A write command may leave a key unchanged. If it has changed the key, that has just been recorded.
-        var checksum = _table.ChecksumOf(database, key);
+        var checksum = AccessTable.ChecksumOf(database, key);
         _table.Touch(checksum, key, oncePerTick: spec.IsWrite);
         if (request.IsWrite || request.Slot < 0)
             return;
         var map = _cluster.Map;
-        if (!Features.FollowerKeyUses.IsEnabledAt(map.Level)
-            || map.ShardOfSlot(request.Slot)?.LeaderNode is not (> 0 and var leader) || leader == _cluster.SelfNode)
+        if (map.ShardOfSlot(request.Slot)?.LeaderNode is not (> 0 and var leader) || leader == _cluster.SelfNode)
             return;
         var unsent = _unsent[Environment.CurrentManagedThreadId % _unsent.Length];
         lock (unsent)

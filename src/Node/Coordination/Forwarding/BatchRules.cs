@@ -96,7 +96,7 @@ internal sealed class BatchRules(ContendedSlots contended)
             if (attempt.Request is not { IsWrite: true } write)
                 continue;
             isSpread |= shard != 0 && shard != write.ShardId;
-            isOrdered |= write.Forwarding.MayCrossShards && Features.OrderedWrites.IsEnabledAt(write.Level);
+            isOrdered |= write.Forwarding.MayCrossShards;
             if (isSpread && isOrdered)
                 return true;
             shard = write.ShardId;
@@ -177,12 +177,11 @@ internal sealed class BatchRules(ContendedSlots contended)
 
     private static bool HandsOver(ClientRequest write) => HandsOver(write.Spec)
         || write.Connection.Afterwards is not null
-        || (write.Script is { } script && MayHandOver(script, write.Level))
+        || (write.Script is { } script && MayHandOver(script))
         || (write.Spec.Name == ExecCommand.Name && ExecCommand.Any(
             write.Arguments.List, static command => HandsOver(ShardCommands.Table.Resolve(command)!)));
 
-    /// <summary>A script may do what its earlier runs did not, so they count only if a group keeps the order anyway.
+    /// <summary>A script may do what its earlier runs did not, which is harmless because a group keeps the order.
     /// </summary>
-    private static bool MayHandOver(ScriptCall script, int level) => !Features.OrderedReaders.IsEnabledAt(level)
-        || script.Reach == ScriptReach.Unknown || script.MayHandOver;
+    private static bool MayHandOver(ScriptCall script) => script.Reach == ScriptReach.Unknown || script.MayHandOver;
 }

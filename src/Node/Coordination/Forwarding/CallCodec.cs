@@ -130,12 +130,12 @@ internal static class CallCodec
             message.WriteNumber((int)Outcome.Version);
             message.WriteNumber((long)request.ChangedVersion);
         }
-        if (request.CausedUnits > 0 && Features.ForwardedCharges.IsEnabledAt(request.Level))
+        if (request.CausedUnits > 0)
         {
             message.WriteNumber((int)Outcome.Charged);
             message.WriteNumber(request.CausedUnits);
         }
-        if (request.Script is { MayHandOver: true } && Features.OrderedReaders.IsEnabledAt(request.Level))
+        if (request.Script is { MayHandOver: true })
             message.WriteNumber((int)Outcome.HandsOver);
         message.WriteNumber((int)(isHeld ? Outcome.Held : request.Outcome.IsFinal ? Outcome.Answered
             : request.Outcome == RequestOutcome.Unknown ? Outcome.Unknown : Outcome.NotExecuted));

@@ -49,7 +49,7 @@ internal sealed class CallServer(IRequestLoop host, Gateway gateway, ReplicaRead
 
     private void Execute(ServedCall call, ref MessageReader message)
     {
-        var (nowMicros, level) = (host.NowMicros, Math.Max(CommandLevel.Release12, gateway.Cluster.Map.Level));
+        var (nowMicros, level) = (host.NowMicros, gateway.Cluster.Map.Level);
         long room = gateway.Messenger.IsBackedUp(call.Node) ? 0 : ReplyBytesMax;
         for (var i = 0; i < call.Count; i++)
         {
@@ -58,11 +58,6 @@ internal sealed class CallServer(IRequestLoop host, Gateway gateway, ReplicaRead
             var request = call.Requests[i];
             CallCodec.ReadRequest(ref message, request, _scripts);
             (request.SubmittedMicros, request.Level) = (nowMicros, level);
-            // The sender may have learned of the finalized upgrade before this node.
-            if (request.Database != 0)
-                request.Level = Math.Max(level, Features.Databases.Level);
-            if (request.Ticket.Group != 0)
-                request.Level = Math.Max(level, Features.OrderedWrites.Level);
             request.Reply.BytesMax = host.Admission.SmallestHeap.Replies.ReplyBytesMax;
             if (room > 0 && TryAccept(call, request))
             {

@@ -76,8 +76,6 @@ public sealed class ForwardedClient : IReadWaiter
     {
         if (_insertAt >= 0)
             _batch.Insert(_insertAt++, new Attempt(request));
-        else if (request.Level < CommandLevel.Release12)
-            request.Fail("CLUSTERDOWN The standalone port requires all nodes to have started with 1.2.0 or later");
         else if (MayReadAtOnce(request) && _source.TryRead(request, ReadProof.Immediate))
             request.Complete();
         else
@@ -87,8 +85,7 @@ public sealed class ForwardedClient : IReadWaiter
     /// <summary>The same from any thread.</summary>
     public void Post(ClientRequest request) => Loop.Post(() => Submit(request));
 
-    internal bool MayReadAtOnce(ClientRequest request) =>
-        !_isActive && request is { Forwarding.IsCrossShard: false, Level: >= CommandLevel.Release12 };
+    internal bool MayReadAtOnce(ClientRequest request) => !_isActive && !request.Forwarding.IsCrossShard;
 
     internal void Trim()
     {

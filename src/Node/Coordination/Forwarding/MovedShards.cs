@@ -8,21 +8,15 @@ namespace ShardStore.Node.Coordination.Forwarding;
 /// <summary>Forwards the requests of the cluster port that must follow their shard to another node, instead of being
 /// redirected (<see cref="RequestOptions.FollowsMoves"/>). A request keeps its place in its queue, and a copy is sent,
 /// because the shard may come back. Owned by the shards' loop.</summary>
-internal sealed class MovedShards(Forwarder forwarder, LegacyCalls legacy)
+internal sealed class MovedShards(Forwarder forwarder)
 {
     private readonly Dictionary<ShardQueue, ForwardedClient> _clients = [];
 
     public WaitReason Forward(ShardQueue queue, ClientRequest request, NodeEntry leader)
     {
-        var path = request.Level < CommandLevel.Release12 ? ShardQueue.Alone : ShardQueue.Forwarded;
-        if (!queue.CanStart(path))
+        if (!queue.CanStart(ShardQueue.Forwarded))
             return WaitReason.Predecessors;
-        queue.Start(request, path);
-        if (path == ShardQueue.Alone)
-        {
-            legacy.Send(forwarder.Loop, request, leader);
-            return WaitReason.None;
-        }
+        queue.Start(request, ShardQueue.Forwarded);
         // The cluster port keeps the order of all requests to a shard, not only of those to one slot.
         if (!_clients.TryGetValue(queue, out var client))
             _clients[queue] = client = new(forwarder, isBackedUp: static () => false) { IsStrict = true };

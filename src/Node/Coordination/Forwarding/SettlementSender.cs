@@ -36,8 +36,7 @@ internal sealed class SettlementSender
             request.Fail(error);
             return;
         }
-        // The map has no level while a node joins, but the pop has proved that the shard supports this one.
-        request.Level = Math.Max(CommandLevel.Release12, map.Level);
+        request.Level = map.Level;
         (request.ShardId, request.Slot) = (target.ShardId, target.Slot);
         if (!_clientsByShard.TryGetValue(target.ShardId, out var client))
             _clientsByShard[target.ShardId] = client = new ForwardedClient(_forwarder, isBackedUp: static () => false);

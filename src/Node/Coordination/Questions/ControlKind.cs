@@ -1,6 +1,6 @@
 namespace ShardStore.Node.Coordination.Questions;
 
-/// <summary>Identifies a <see cref="Question{TRequest,TReply}"/> on the wire.</summary>
+/// <summary>Identifies a <see cref="Question{TRequest,TReply}"/> on the wire. Number 10 is retired.</summary>
 public enum ControlKind : byte
 {
     ProposeMeta = 1,
@@ -12,7 +12,6 @@ public enum ControlKind : byte
     HasReplica = 7,
     SendCheckpoint = 8,
     TellLevel = 9,
-    Execute = 10,
     TellAsker = 11,
     UsersVersion = 12,
     CopyStatus = 13,

@@ -22,12 +22,6 @@ public sealed record ControlRequest
     public MetaCommand? Command { get; init; }
     public byte[][] Arguments { get; init; } = [];
     public Engine.ShardRange[] Ranges { get; init; } = [];
-
-    /// <summary>Of the command's first key; -1 for one about the whole shard.</summary>
-    public int Slot { get; init; } = -1;
-
-    /// <summary>RESP version of the answer.</summary>
-    public int Protocol { get; init; } = 2;
 }
 
 /// <summary>The wire format of all replies.</summary>
@@ -47,10 +41,10 @@ public sealed record ControlReply
     public ulong Hash { get; init; }
     public byte[] Reply { get; init; } = [];
 
-    /// <summary>The zone of the node, in an answer to <see cref="ControlKind.TellLevel"/> since 1.2.0.</summary>
+    /// <summary>The zone of the node, in an answer to <see cref="ControlKind.TellLevel"/>.</summary>
     public string? Zone { get; init; }
 
-    /// <summary>In an answer to <see cref="ControlKind.TellLevel"/> since 1.3.0.</summary>
+    /// <summary>In an answer to <see cref="ControlKind.TellLevel"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public NodeRelease? Release { get; init; }
 

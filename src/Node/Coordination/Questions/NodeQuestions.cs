@@ -1,5 +1,4 @@
 using System.Text;
-using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 
 namespace ShardStore.Node.Coordination.Questions;
@@ -8,10 +7,8 @@ namespace ShardStore.Node.Coordination.Questions;
 /// are used.</summary>
 public static class NodeQuestions
 {
-    /// <summary>Release 1.2.0 takes the index for the node's level, so it must not be the supported one.</summary>
     private static readonly ReplyFormat<NodeDescription> s_description = new(
-        node => new() { Ok = true, Index = CommandLevel.Automatic, Zone = node.Zone, Release = node.Release },
-        wire => new(wire.Release ?? OlderRelease(wire), wire.Zone));
+        node => new() { Ok = true, Zone = node.Zone, Release = node.Release }, wire => new(wire.Release!, wire.Zone));
 
     /// <summary>Only the controller answers.</summary>
     public static Question<MetaCommand?, MetaResult> Propose { get; } = new(
@@ -20,7 +17,7 @@ public static class NodeQuestions
         new(result => new() { Ok = true, Meta = result }, wire => wire.Meta!));
 
     public static Question<Empty, NodeDescription> Describe { get; } =
-        new(ControlKind.TellLevel, Formats.NoRequest, s_description) { HasValue = wire => !wire.IsUnanswered };
+        new(ControlKind.TellLevel, Formats.NoRequest, s_description);
 
     /// <summary>Records a command level in the data directory. All nodes must be known to support it.</summary>
     public static Question<ulong, NodeDescription> PrepareFinalization { get; } = new(
@@ -56,13 +53,6 @@ public static class NodeQuestions
 
     private static Question<Empty, long> Version(ControlKind kind) => new(
         kind, Formats.NoRequest, new(version => new() { Ok = true, Index = (ulong)version }, wire => (long)wire.Index));
-
-    /// <summary>Release 1.0.0 rejects the question, and 1.1.0 and 1.2.0 report only their level.</summary>
-    private static NodeRelease OlderRelease(ControlReply reply)
-    {
-        var level = reply.Ok ? (int)Math.Min(reply.Index, CommandLevel.Automatic) : 0;
-        return new NodeRelease(CommandLevel.ReleaseOf(level), level);
-    }
 }
 
 public sealed record NodeDescription(NodeRelease Release, string? Zone);

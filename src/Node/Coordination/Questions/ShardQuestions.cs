@@ -63,14 +63,6 @@ public static class ShardQuestions
         ControlKind.RaiseVersions,
         new(ask => new() { Shard = ask.Shard, Index = ask.Floor }, wire => new(wire.Shard, wire.Index)),
         s_hash);
-
-    /// <summary>Runs a client's command, and returns its reply in the Redis protocol.</summary>
-    public static Question<ShardCommand, byte[]> Execute { get; } = new(
-        ControlKind.Execute,
-        new(
-            ask => new() { Shard = ask.Shard, Slot = ask.Slot, Protocol = ask.Protocol, Arguments = ask.Arguments },
-            wire => new(wire.Shard, wire.Slot, wire.Protocol, wire.Arguments ?? [])),
-        Formats.Rows<byte>());
 }
 
 public readonly record struct ShardReplicaId(int Shard, ulong Replica);
@@ -89,6 +81,3 @@ public sealed record RepairRequest(int Shard, ulong Replica, ulong IndexMin);
 public sealed record SealRequest(int Shard, ShardRange[] Children);
 
 public sealed record VersionFloor(int Shard, ulong Floor);
-
-/// <summary>The slot is that of the first key, or -1 for a command about the whole shard.</summary>
-public sealed record ShardCommand(int Shard, int Slot, int Protocol, byte[][] Arguments);

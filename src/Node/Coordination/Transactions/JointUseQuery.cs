@@ -16,11 +16,8 @@ internal static class JointUseQuery
     public static void Serve(QuestionExchange questions, Func<JointUse[]> read) => questions.Serve(
         s_uses, _ => Array.ConvertAll(read(), use => new Row(use.One.Value, use.Other.Value, (float)use.PerSecond)));
 
-    /// <summary>Does not call back before the upgrade that allows transactions is finalized.</summary>
     public static void Ask(QuestionExchange questions, ShardMap map, Action<ImmutableArray<JointUse>> done)
     {
-        if (!Features.Transactions.IsEnabledAt(map.Level))
-            return;
         questions.Gather(map.Nodes.Select(node => node.Number), s_uses, default, answers =>
         {
             var sums = new Dictionary<(int One, int Other), double>();

@@ -72,9 +72,7 @@ internal sealed class TransactionBatch(
 
     private BatchRunner Runner => field ??= new BatchRunner(coordinator, _requests, OnExecuted);
 
-    private bool HasParts => Features.IntentParts.IsEnabledAt(coordinator.Forwarder.Map.Level);
-
-    private bool MustLock => _conflicts >= CheckedAttemptsMax && HasParts;
+    private bool MustLock => _conflicts >= CheckedAttemptsMax;
 
     public void Start()
     {
@@ -84,7 +82,6 @@ internal sealed class TransactionBatch(
         foreach (var request in _requests)
         {
             request.MemoryBytesMax = _loop.Admission.SmallestHeap.WriteBytesMax;
-            request.Level = Math.Max(request.Level, Features.Transactions.Level);
             _records.Want(request);
         }
         if (earlier is not null)
@@ -248,7 +245,7 @@ internal sealed class TransactionBatch(
             return;
         }
         home = _lockHome ?? home;
-        var partBytes = HasParts ? _loop.Options.IntentPartBytes : int.MaxValue;
+        var partBytes = _loop.Options.IntentPartBytes;
         var changedBytes = used.Sum(static each => (long)each.ChangedBytes);
         var bytes = changedBytes + (CopiesOfPart * used.Sum(each => (long)Math.Min(each.ChangedBytes, partBytes)));
         if (!_loop.Options.Heap.Replies.TryTake(bytes, bytes))

@@ -22,7 +22,6 @@ internal static class BackupStart
     {
         var reading = new ClusterReading(source, await source.ViewAsync(stop));
         var change = new BackupChange(request, reading.Backup?.Settings);
-        reading.RequireLevel(Features.DisasterRecovery.Level, "A continuous backup");
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
         limit.CancelAfter(s_probeTimeout);
         try

@@ -88,9 +88,8 @@ internal sealed class ClusterReading
     ];
 
     /// <summary>What happens next while there are <see cref="Unregistered"/> nodes.</summary>
-    public string InitialNodesAdvice => Features.AbsentNodes.IsEnabledAt(View.FinalizedLevel)
-        ? "An initial node has not joined, and the cluster waits up to 10 s before it continues without it."
-        : "An initial node has not joined: start it, or run ctl upgrade finalize to continue without it.";
+    public const string InitialNodesAdvice =
+        "An initial node has not joined, and the cluster waits up to 10 s before it continues without it.";
 
     /// <summary>The nodes that a recovery has removed, as far as the replica count still needs replacements.</summary>
     public IEnumerable<int> Unreplaced => View.Removed.Values.Where(node => node.IsLost).Select(node => node.Number)
@@ -112,17 +111,18 @@ internal sealed class ClusterReading
 
     public NodeRecord? Find(int number) => _byNumber.GetValueOrDefault(number);
 
-    /// <exception cref="AdminProblem">Some member is not known to read commands of that level.</exception>
-    public void RequireLevel(int level, string feature)
+    /// <exception cref="AdminProblem">The upgrade that enables the feature is not finalized.</exception>
+    public void Require(Feature feature, string action)
     {
-        if (View.Level >= level)
-            return;
-        if (level > Math.Max(CommandLevel.Automatic, View.FinalizedLevel))
-            throw AdminProblem.Refused($"{feature} {CommandLevel.Requirement(level)}.");
-        var behind = string.Join(", ", View.Nodes.Where(node => node.Level < level).Select(node => node.Name));
-        throw AdminProblem.Later(behind.Length > 0
-            ? $"{feature} requires that all nodes run this release. Upgrade or start {behind} first."
-            : $"{feature} is not possible yet. {InitialNodesAdvice}");
+        if (!feature.IsEnabledAt(View.Map.Level))
+            throw AdminProblem.Refused($"{action} {CommandLevel.Requirement(feature.Level)}.");
+    }
+
+    /// <exception cref="AdminProblem">An initial node has not registered.</exception>
+    public void RequireInitialNodes(string action)
+    {
+        if (!View.HasAllInitialNodes)
+            throw AdminProblem.Later($"{action} is not possible yet. {InitialNodesAdvice}");
     }
 
     /// <summary>A founding member is known by its number before it has reported its name.</summary>

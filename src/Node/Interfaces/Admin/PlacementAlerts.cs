@@ -149,8 +149,7 @@ internal static class PlacementAlerts
     public static string? WhyNothingStarts(ClusterReading reading) => reading.Policy switch
     {
         { Mode: BalancerMode.Off } => "No move starts automatically, because the policy's mode is off.",
-        _ when reading.Unregistered.Count > 0 => reading.InitialNodesAdvice,
-        _ when reading.View.Level < CommandLevel.Release12 => "No move starts until all nodes run this release.",
+        _ when reading.Unregistered.Count > 0 => ClusterReading.InitialNodesAdvice,
         { Execution: ExecutionMode.Approve } => "The moves are waiting for approval: see ctl recommendations.",
         { Execution: ExecutionMode.Advise } => "The policy only advises: see ctl recommendations.",
         _ => null,

@@ -1,4 +1,3 @@
-using ShardStore.Engine;
 using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Interfaces.Admin;
 using ShardStore.Node.Interfaces.Admin.Contracts;
@@ -11,11 +10,7 @@ internal sealed class AgentReading(IAdminSource source, OwnOutlook outlook)
     /// <summary>Requests wait for an election; only who is without a leader for longer is cut off.</summary>
     private const int ElectionsMax = 3;
 
-    /// <summary>Every proxy is assumed to ask at least this often.</summary>
-    private const long CheckIntervalMsMax = 60_000;
-
     private long? _ledMs;
-    private long? _cancelsDrainUntilMs;
 
     public async Task<AgentAnswer> ReadAsync(CancellationToken stop)
     {
@@ -30,9 +25,7 @@ internal sealed class AgentReading(IAdminSource source, OwnOutlook outlook)
             var weight = isDraining ? 0
                 : await outlook.ReadAsync(reading, stop) is { } ahead ? AgentWeight.PercentOf(ahead)
                 : AgentWeight.FullPercent;
-            if (!Features.ProxyDrains.IsEnabledAt(reading.View.FinalizedLevel))
-                _cancelsDrainUntilMs = reading.NowMs + CheckIntervalMsMax;
-            return new AgentAnswer(WhyDown: null, weight) { CancelsDrain = reading.NowMs < _cancelsDrainUntilMs };
+            return new AgentAnswer(WhyDown: null, weight);
         }
         catch (TimeoutException)
         {
@@ -66,13 +59,9 @@ internal sealed class AgentReading(IAdminSource source, OwnOutlook outlook)
 /// <param name="WeightPercent">Part of its configured weight that it should get.</param>
 internal readonly record struct AgentAnswer(string? WhyDown, int WeightPercent = 0)
 {
-    /// <summary>Releases before 1.5.0 send "drain" when they stop, and HAProxy keeps that until it reads "ready".
-    /// </summary>
-    public bool CancelsDrain { get; init; }
-
     public string Line => WhyDown is { } reason
         ? $"down #{reason.ReplaceLineEndings(" ")}\n"
-        : $"{(CancelsDrain ? "ready " : "")}up {WeightPercent}%\n";
+        : $"up {WeightPercent}%\n";
 }
 
 /// <summary>How much of its usual part of new connections a node should get.</summary>

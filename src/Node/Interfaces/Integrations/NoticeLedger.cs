@@ -29,7 +29,7 @@ internal sealed class NoticeLedger
         var ledger = new NoticeLedger();
         foreach (var happened in events.Where(happened => happened.Kind == EventKinds.Notice))
         {
-            if (Notice.OfEvent(happened.Fields()) is not var (notice, isResolved))
+            if (Notice.OfEvent(happened.Data) is not var (notice, isResolved))
                 continue;
             if (isResolved)
                 ledger._entries.Remove(notice.Key);

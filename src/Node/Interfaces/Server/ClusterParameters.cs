@@ -15,15 +15,13 @@ public sealed class ClusterParameters(MetadataAccess access, ILogger log)
 
     /// <summary>A client of the standalone port may configure notifications on one node and subscribe on another.
     /// </summary>
-    internal bool Covers(string name, bool isStandalone) =>
-        access.Routing.Map.Level >= CommandLevel.Release12 && name.ToLowerInvariant() switch
-        {
-            "maxmemory" or "maxmemory-policy" or "maxmemory-samples" or "lfu-log-factor" or "lfu-decay-time"
-                or "split-transactions" or "pipeline-order" => true,
-            "redis-version" => Features.ConsumerActivity.IsEnabledAt(access.Routing.Map.Level),
-            "notify-keyspace-events" => isStandalone,
-            _ => false,
-        };
+    internal static bool Covers(string name, bool isStandalone) => name.ToLowerInvariant() switch
+    {
+        "maxmemory" or "maxmemory-policy" or "maxmemory-samples" or "lfu-log-factor" or "lfu-decay-time"
+            or "split-transactions" or "pipeline-order" or "redis-version" => true,
+        "notify-keyspace-events" => isStandalone,
+        _ => false,
+    };
 
     internal void ApplyTo(ConfigValues config)
     {

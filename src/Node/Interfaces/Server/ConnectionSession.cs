@@ -73,8 +73,6 @@ public sealed class ConnectionSession
 
     internal RemoteSubscribers? RemoteSubscribers => IsStandalone ? Server.Interests!.Subscribers : null;
 
-    internal bool MayCrossShards => IsStandalone && Features.Transactions.IsEnabledAt(Server.Cluster.Map.Level);
-
     /// <summary>Takes the place of the router on the standalone port.</summary>
     internal ForwardedClient? Forwarding { get => Submitter.Forwarding; set => Submitter.Forwarding = value; }
 

@@ -108,10 +108,8 @@ public sealed class ServerState
     public long ConnectionCount => Interlocked.Read(ref _connectionCount);
     public long RejectedCount => Interlocked.Read(ref _rejectedCount);
 
-    /// <summary>The release of Redis by which clients choose their features. It rises only when an upgrade is
-    /// finalized, because the newer replies wait for that.</summary>
-    internal Version RedisVersion => Live.RedisVersion ?? (Features.ConsumerActivity.IsEnabledAt(Cluster.Map.Level)
-        ? ShardCommands.RedisVersion : RedisVersions.Oldest);
+    /// <summary>The release of Redis by which clients choose their features.</summary>
+    internal Version RedisVersion => Live.RedisVersion ?? ShardCommands.RedisVersion;
 
     /// <summary>It is empty until the node has joined its cluster.</summary>
     internal string Zone => Cluster.Map.Node(Cluster.SelfNode)?.Zone ?? "";
@@ -183,7 +181,7 @@ public sealed class ServerState
     internal void Route(ClientRequest request, ForwardedClient? forwarding)
     {
         var map = Cluster.Map;
-        var mayCross = forwarding is not null && Features.Transactions.IsEnabledAt(map.Level);
+        var mayCross = forwarding is not null;
         if (ShardTarget.Find(map, request.Spec, request.Arguments.List, out var target, mayCross) is { } error)
         {
             request.Fail(error);

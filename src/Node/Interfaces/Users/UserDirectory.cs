@@ -172,12 +172,8 @@ public sealed class UserDirectory
         return null;
     }
 
-    private static Task<MetaResult> ProposeAsync(MetadataAccess access, SetUsers command)
-    {
-        if (access.Routing.Map.Level < CommandLevel.Release11)
-            return Task.FromResult(MetaResult.Refused("all nodes must run release 1.1.0 or later"));
-        return access.Host.CallAsync<MetaResult>(done => access.Meta.Propose(command, done));
-    }
+    private static Task<MetaResult> ProposeAsync(MetadataAccess access, SetUsers command) =>
+        access.Host.CallAsync<MetaResult>(done => access.Meta.Propose(command, done));
 
     /// <summary>On the first loop: once what was in the log at the start is applied, or overwritten, the state tells
     /// who the users are.</summary>
@@ -193,8 +189,7 @@ public sealed class UserDirectory
     /// </summary>
     private void Found(MetadataAccess access, long nowMicros)
     {
-        if (access.Meta.State.Users is not null || access.Meta.State.Cluster is null || nowMicros < _nextFoundingMicros
-            || access.Routing.Map.Level < CommandLevel.Release11)
+        if (access.Meta.State.Users is not null || access.Meta.State.Cluster is null || nowMicros < _nextFoundingMicros)
             return;
         _nextFoundingMicros = nowMicros + FoundingPeriodMicros;
         // Whoever is first has named them; the others are refused, and follow.

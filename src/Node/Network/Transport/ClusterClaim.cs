@@ -7,7 +7,6 @@ namespace ShardStore.Node.Network.Transport;
 
 /// <summary>What a node knows about its cluster. The id in a greeting comes from the addresses of the initial nodes,
 /// so it cannot distinguish two clusters that were bootstrapped there. The claim follows the verdict on a question.
-/// Releases before 1.3.0 neither send nor read it.
 /// <code>"SSPC" jsonBytes:2 json | crc:4</code></summary>
 /// <param name="ClusterId">The id in the metadata; empty before the cluster is bootstrapped.</param>
 /// <param name="BootstrappedMs">When that happened, in Unix milliseconds.</param>

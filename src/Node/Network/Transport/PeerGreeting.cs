@@ -11,12 +11,9 @@ namespace ShardStore.Node.Network.Transport;
 /// Every version keeps the first eight bytes, so that a newer peer can be refused by name.</summary>
 internal sealed record PeerGreeting(int Node, string Name, string ClusterId, string DiskId)
 {
-    /// <summary>A node of a finalized cluster sends the version of its level, so that releases
-    /// which cannot read its formats refuse to talk to it.</summary>
-    private const int OldestVersion = 2;
-    private const int Release13Version = 3;
-    private const int Release14Version = 4;
-    private const int Release15Version = 5;
+    /// <summary>A node sends the version of its directory's level, so that releases which cannot read its formats
+    /// refuse to talk to it. The oldest one belongs to <see cref="CommandLevel.Previous"/>.</summary>
+    private const int OldestVersion = 5;
     private const int NewestVersion = 6;
 
     /// <summary>One member that says this is enough to stop a node, because the lost nodes may be a majority.</summary>
@@ -61,10 +58,8 @@ internal sealed record PeerGreeting(int Node, string Name, string ClusterId, str
             throw new ArgumentException($"cluster id and node name have {body} bytes; the limit is {BodyBytesMax}");
         var bytes = new byte[PrefixBytes + body + CrcBytes];
         Magic.CopyTo(bytes);
-        var version = RequiresProof || Features.Release16Check.IsEnabledAt(FinalizedLevel) ? NewestVersion
-            : Features.Release15Check.IsEnabledAt(FinalizedLevel) ? Release15Version
-            : Features.NewerReleaseCheck.IsEnabledAt(FinalizedLevel) ? Release14Version
-            : Features.ReleaseCheck.IsEnabledAt(FinalizedLevel) ? Release13Version : OldestVersion;
+        var version = RequiresProof || Features.Release16Check.IsEnabledAt(FinalizedLevel)
+            ? NewestVersion : OldestVersion;
         BinaryPrimitives.WriteUInt16LittleEndian(bytes.AsSpan(4), (ushort)version);
         BinaryPrimitives.WriteUInt16LittleEndian(bytes.AsSpan(6), (ushort)body);
         BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(PrefixBytes), Node);
@@ -94,7 +89,9 @@ internal sealed record PeerGreeting(int Node, string Name, string ClusterId, str
             throw new PeerProtocolException(
                 $"it does not use the peer protocol (it began with {Convert.ToHexString(prefix[..4])})");
         var version = BinaryPrimitives.ReadUInt16LittleEndian(prefix[4..]);
-        if (version is < OldestVersion or > NewestVersion)
+        if (version < OldestVersion)
+            throw new OutdatedPeerException();
+        if (version > NewestVersion)
             throw new PeerProtocolException(
                 $"it uses protocol version {version}, but this node uses version {OldestVersion} to {NewestVersion}");
         var body = BinaryPrimitives.ReadUInt16LittleEndian(prefix[6..]);

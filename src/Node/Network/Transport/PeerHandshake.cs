@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using ShardStore.Node.Network.Sockets;
 using ShardStore.Node.Network.Tls;
 
@@ -92,16 +91,7 @@ internal static class PeerHandshake
             throw new PeerProtocolException(NoSharedKey);
         if (rejection is null)
             await socket.SendAsync(PeerVerdict.Encode(null), cancel);
-        byte[] claim;
-        try
-        {
-            claim = await ReceiveAsync(socket, ClusterClaim.PrefixBytes, ClusterClaim.ReadPrefix, cancel);
-        }
-        catch (Exception closed) when (closed is PeerProtocolException or SocketException)
-        {
-            // An earlier release closes the connection after the verdicts.
-            return new PeerAnswer(address, greeting, rejection, Claim: null);
-        }
+        var claim = await ReceiveAsync(socket, ClusterClaim.PrefixBytes, ClusterClaim.ReadPrefix, cancel);
         return new PeerAnswer(address, greeting, rejection, ClusterClaim.Decode(claim));
     }
 
@@ -109,6 +99,12 @@ internal static class PeerHandshake
         LoopSocket socket, PeerGreeting self, CancellationToken cancel)
     {
         await socket.SendAsync(self.Encode(), cancel);
+        return await ReceiveGreetingAsync(socket, cancel);
+    }
+
+    /// <summary>Every release sends its greeting without waiting for that of the other end.</summary>
+    public static async Task<PeerGreeting> ReceiveGreetingAsync(LoopSocket socket, CancellationToken cancel)
+    {
         var first = await ReceiveAsync(
             socket, PeerGreeting.PrefixBytes, PeerVerdict.ReadPrefixOr(PeerGreeting.ReadPrefix), cancel);
         return PeerVerdict.IsOne(first)

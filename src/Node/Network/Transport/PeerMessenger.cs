@@ -29,7 +29,7 @@ public enum MessageTopic : byte
 }
 
 /// <summary>Exchanges messages of any size with other nodes. They arrive in order, and are lost only together with the
-/// connection. A message to this node itself is delivered during the call. Releases before 1.2.0 must not be sent any.
+/// connection. A message to this node itself is delivered during the call.
 /// Thread-safe. A chunk consists of parts of messages: <code>(topic:varint left:varint length:varint bytes)*</code>
 /// where "left" is the number of bytes of the message in later parts.</summary>
 /// <param name="self">This node.</param>

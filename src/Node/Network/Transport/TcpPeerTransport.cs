@@ -169,19 +169,15 @@ public sealed class TcpPeerTransport : IAsyncDisposable
 
     internal void Watch(int node) => _peers.GetValueOrDefault(node)?.Queue.Watch(SystemClock.NowMicros);
 
-    /// <summary>Sends the empty frames that are due. Release 1.3.0 infers from the last frame when a node has failed,
-    /// so all peers are watched until no member can run it.</summary>
+    /// <summary>Sends the empty frames that are due.</summary>
     internal void Probe()
     {
         var now = SystemClock.NowMicros;
         if (now < Volatile.Read(ref _nextProbeMicros))
             return;
         Volatile.Write(ref _nextProbeMicros, now + ProbePauseMicros);
-        var watchesAll = !Features.QuietConnections.IsEnabledAt(_options.FinalizedLevel());
         foreach (var (_, peer) in _peers)
         {
-            if (watchesAll)
-                peer.Queue.Watch(now);
             if (peer.IsConnected && peer.Queue.IsFrameDue(now))
                 peer.Queue.Flushed();
         }

@@ -61,23 +61,18 @@ internal sealed class PublishOutbox(int node, IPeerTransport transport)
     /// <summary>Returns the number of messages dropped because the node has been silent for too long.</summary>
     public int Expire(long nowMs) => HasExpired(nowMs) && nowMs - _droppedMs >= RetentionMs ? DropAll(nowMs) : 0;
 
-    public void Send(bool isAcknowledged, long nowMs)
+    public void Send()
     {
         if (_unsent.Count == 0 || transport.Link(node) is not { Connected: true })
             return;
-        if (isAcknowledged && !_isPositionSent)
+        if (!_isPositionSent)
         {
             var marker = PublishedCodec.WriteMarker(PublishMarker.Position, _stream, _firstSequence + _sent.Count);
             if (!(_isPositionSent = transport.SendBulk(node, PublishedCodec.BulkChannel, marker)))
                 return;
         }
-        while (_unsent.Count > 0 && (_unsent.Peek().Length > TransportLimits.BulkChunkBytesMax
-            ? TrySendFragment() : TrySendChunk(withLosses: isAcknowledged)))
-        {
-            if (!isAcknowledged)
-                OnAcknowledged(_stream, _firstSequence + _sent.Count, nowMs);
-        }
-        _isPositionSent &= isAcknowledged;
+        for (var isSent = true; isSent && _unsent.Count > 0;)
+            isSent = _unsent.Peek().Length > TransportLimits.BulkChunkBytesMax ? TrySendFragment() : TrySendChunk();
     }
 
     /// <summary>The node has every record before <paramref name="sequence"/>.</summary>
@@ -119,7 +114,7 @@ internal sealed class PublishOutbox(int node, IPeerTransport transport)
         return true;
     }
 
-    private bool TrySendChunk(bool withLosses)
+    private bool TrySendChunk()
     {
         var chunk = ArrayPool<byte>.Shared.Rent(TransportLimits.BulkChunkBytesMax);
         var (count, length) = (0, 0);
@@ -128,13 +123,10 @@ internal sealed class PublishOutbox(int node, IPeerTransport transport)
             if (length + record.Length > TransportLimits.BulkChunkBytesMax)
                 break;
             count++;
-            // Older releases would skip the rest of the chunk.
-            if (!withLosses && PublishedCodec.IsLoss(record))
-                continue;
             record.CopyTo(chunk, length);
             length += record.Length;
         }
-        var isSent = length == 0 || transport.SendBulk(node, PublishedCodec.BulkChannel, chunk.AsMemory(0, length));
+        var isSent = transport.SendBulk(node, PublishedCodec.BulkChannel, chunk.AsMemory(0, length));
         ArrayPool<byte>.Shared.Return(chunk);
         for (; isSent && count > 0; count--)
             _sent.Enqueue(_unsent.Dequeue());

@@ -33,10 +33,6 @@ public sealed partial class PublishRelay(IPeerTransport transport, ChannelBoard 
     private long _droppedCount;
     private long _closedCount;
 
-    /// <summary>Whether all nodes acknowledge messages. Until then, a message counts as delivered once it is sent.
-    /// </summary>
-    public Func<bool> IsAcknowledged { get; init; } = () => true;
-
     /// <summary>The other nodes, once they all take part in the <see cref="PublisherWatch"/>.</summary>
     public Func<int[]> WatchedNodes { get; init; } = () => [];
 
@@ -102,7 +98,7 @@ public sealed partial class PublishRelay(IPeerTransport transport, ChannelBoard 
             foreach (var (node, outbox) in _outboxes)
             {
                 CountDropped(node, outbox.Expire(_nowMs));
-                outbox.Send(IsAcknowledged(), _nowMs);
+                outbox.Send();
                 isBehind |= outbox.PausesPublishers(_nowMs);
                 if (outbox.HasExpired(_nowMs) && transport.Link(node) is null)
                     _outboxes.Remove(node);
@@ -185,7 +181,7 @@ public sealed partial class PublishRelay(IPeerTransport transport, ChannelBoard 
         {
             _isPosted = false;
             foreach (var outbox in _outboxes.Values)
-                outbox.Send(IsAcknowledged(), _nowMs);
+                outbox.Send();
         }
     }
 

@@ -11,8 +11,7 @@ namespace ShardStore.Node.Shards.Channels;
 /// </summary>
 internal static class PublishedCodec
 {
-    /// <summary>Of the bulk frames that carry it. An older release takes them for answers that it cannot read, and
-    /// drops them.</summary>
+    /// <summary>Of the bulk frames that carry it.</summary>
     public const ulong BulkChannel = 4;
 
     /// <summary>The longest channel and message together that need no fragments. Unit: bytes.</summary>
@@ -126,7 +125,7 @@ internal enum PublishMarker : byte
     /// <summary>All records before this sequence number were delivered.</summary>
     Acknowledged = 3,
 
-    /// <summary>A part of a large record. Releases before 1.3.0 must not be sent any.</summary>
+    /// <summary>A part of a large record.</summary>
     Fragment = 4,
 
     /// <summary>Identifies the sender's process, in the place of the stream.</summary>

@@ -21,7 +21,7 @@ internal sealed class BacklogSender(ReplicaHost host, ReplicaGroup group, CopyAl
         if (message.Entries is null && _queue.Count > 0)
             return;
         _queuedThrough = message.Entries?[^1].Index ?? message.Index;
-        var append = new Append { Message = message, IsReady = message.Entries is null || !host.Lagging.MayCompress };
+        var append = new Append { Message = message, IsReady = message.Entries is null };
         _queue.Enqueue(append);
         if (!append.IsReady)
             Compress(append);

@@ -19,10 +19,6 @@ public sealed class Hibernation(ReplicaHost host)
     private readonly List<WatchedNode> _nodes = [];
     private readonly Queue<(ReplicaGroup Group, long HeardMicros)> _waking = new();
 
-    /// <summary>False until every member of the cluster watches its sleeping groups. Release 1.1.0 would obey the order
-    /// to sleep, and never wake.</summary>
-    public bool IsAllowed { get; set; }
-
     private long PeriodMicros => host.Options.Raft.ElectionTimeoutMs * 1000L / ChecksPerElectionTimeout;
 
     /// <summary>Called after a group was ticked.</summary>
@@ -30,7 +26,7 @@ public sealed class Hibernation(ReplicaHost host)
     {
         var raft = group.Raft;
         // Most reads bypass the consensus core, and the metadata group never sleeps.
-        if (raft.Role == RaftRole.Leader && (group.Leased?.TakeWasRead() != false || !IsAllowed))
+        if (raft.Role == RaftRole.Leader && group.Leased?.TakeWasRead() != false)
             raft.Wake(nowMicros, nowMicros);
         if (!raft.IsAsleep)
             return;

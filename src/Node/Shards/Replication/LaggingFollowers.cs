@@ -16,9 +16,6 @@ internal sealed class LaggingFollowers(ReplicaHost host)
     private readonly Dictionary<(ulong Group, ReplicaId Replica), LaggingFollower> _followers = [];
     private readonly List<PeerProgress> _peers = [];
 
-    /// <summary>All nodes can read compressed appends.</summary>
-    public bool MayCompress { get; set; }
-
     /// <summary>The nodes that a move sends its backlog to.</summary>
     public IEnumerable<int> Destinations =>
         _followers.Values.Where(IsPaced).Select(follower => ReplicaHost.NodeOf(follower.Replica));

@@ -215,7 +215,9 @@ public sealed class ReplicaGroup
     public void ReplaceStore(IKeyValueStore store, uint generation, long clockMs, LogIndex checkpoint)
     {
         Checkpoints.OnStoreReplaced(checkpoint);
-        bool? isEqual = IsBroken ? null : Machine.Store.ContentHash == store.ContentHash;
+        // Replicas of the metadata may differ in the text that different releases store beside the fields of an event.
+        var isSame = !IsBroken && Machine.Store.ContentHash == store.ContentHash;
+        bool? isEqual = isSame ? true : IsBroken || Id == 0 ? null : false;
         SwapStore(store, generation, clockMs);
         _host.Damage.OnReplaced(this, isEqual);
     }

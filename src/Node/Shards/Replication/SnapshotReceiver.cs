@@ -187,7 +187,7 @@ public sealed class SnapshotReceiver
         if (_check.Hash != _offer.ContentHash)
         {
             // Every page matched the sender's checksums, so every further copy of its store would fail too.
-            if (_opened!.ContentHash == _offer.ContentHash && _host.Snapshots.MayBlameSource)
+            if (_opened!.ContentHash == _offer.ContentHash)
                 _failure = SnapshotOutcome.SourceCorrupt;
             throw new StorageCorruptException(
                 _directory, 0, $"content hash {_offer.ContentHash:x} at index {Index}, found {_check.Hash:x}");

@@ -23,9 +23,6 @@ public sealed class SnapshotTraffic(ReplicaHost host)
     /// under way.</summary>
     public MoveLimits Limits { get; set; } = new();
 
-    /// <summary>Whether <see cref="SnapshotOutcome.SourceCorrupt"/> may be sent.</summary>
-    public bool MayBlameSource { get; set; }
-
     public IEnumerable<SnapshotSender> Sending => _sending.Values;
 
     /// <summary>How far apart two nodes are. While it is the same for all, leaders send every checkpoint.</summary>

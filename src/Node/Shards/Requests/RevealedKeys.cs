@@ -19,10 +19,9 @@ internal static class RevealedKeys
             return TryVisitPage(request.Reply.Written, state, visit);
         if (spec is TransactionStep step)
         {
-            var isChecked = Features.OrderedReaders.IsEnabledAt(request.Level);
-            if (step.Kind != StepKind.Fetch || !(isChecked || step.MayWait(arguments)))
+            if (step.Kind != StepKind.Fetch)
                 return true;
-            if (isChecked && Claim.Of(arguments).HasAllKeys)
+            if (Claim.Of(arguments).HasAllKeys)
                 return false;
         }
         if (ReadsUnnamedKeys(spec, arguments))

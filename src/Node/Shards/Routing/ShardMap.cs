@@ -65,7 +65,7 @@ public sealed class ShardMap
         ClusterId = clusterId;
         Nodes = nodes;
         Shards = shards;
-        Level = nodes.IsEmpty ? CommandLevel.Automatic : nodes.Min(node => node.Level);
+        Level = nodes.IsEmpty ? CommandLevel.Previous : nodes.Min(node => node.Level);
         foreach (var node in nodes)
             _nodesByNumber[node.Number] = node;
         if (previous is not null && previous.Shards.SequenceEqual(shards, (one, other) => one.Range == other.Range))

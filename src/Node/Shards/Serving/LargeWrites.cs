@@ -110,8 +110,7 @@ internal sealed class LargeWrites(IShardLoop loop, ReplicaGroup group, ShardRequ
         var holdsUpOthers = HasLargeValue(request) || WriteSize.MayEnlargeKeys(request)
             || loop.Admission.Quotas.NeedsTrial(request, size: default);
         // Interleaving prolongs a transaction's locks, and delays the checkpoints that a nearly full disk needs.
-        var interleaves = Features.InterleavedParts.IsEnabledAt(request.Level) && request.Spec is not TransactionStep
-            && loop.Admission.LowNodes.Count == 0;
+        var interleaves = request.Spec is not TransactionStep && loop.Admission.LowNodes.Count == 0;
         loop.Background.Run(() => parts = proposals.Encode(batch.Requests, timeMs, interleaves), failure =>
         {
             if (failure is not null)

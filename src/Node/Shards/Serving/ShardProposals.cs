@@ -92,7 +92,7 @@ internal sealed class ShardProposals
     public ReadOnlyMemory<byte>[] Encode(List<ClientRequest> requests, long timeMs, bool interleaves = false)
     {
         var (payload, slowBytes) = (new EntryBuffer().Encode(requests, timeMs), _loop.Options.SlowEntryBytes);
-        return requests is [{ Level: >= CommandLevel.Release12 }] && payload.Length >= slowBytes
+        return requests.Count == 1 && payload.Length >= slowBytes
             ? EntryParts.Split(payload.Span, slowBytes / PartsPerSlowEntry, interleaves)
             : [payload];
     }

@@ -76,11 +76,8 @@ public sealed class LoadRollups
             node.NetworkInBytesPerSecond + node.NetworkOutBytesPerSecond);
         Add(new SeriesKey(SeriesKind.Node, node.Node, LoadMetric.DiskBytesPerSecond), unixMs,
             node.DiskReadBytesPerSecond + node.DiskWriteBytesPerSecond);
-        // Without an error rate, a node of an older release may be a member. It would reject the whole batch.
-        if (node.ErrorsPerSecond is not { } errors)
-            return;
         var key = new SeriesKey(SeriesKind.Node, node.Node, LoadMetric.ErrorsPerSecond);
-        Add(key, unixMs, errors);
+        Add(key, unixMs, node.ErrorsPerSecond);
         Add(key with { Metric = LoadMetric.ReadsPerSecond }, unixMs, node.ReadsPerSecond);
         Add(key with { Metric = LoadMetric.WritesPerSecond }, unixMs, node.WritesPerSecond);
         Add(key with { Metric = LoadMetric.MemoryBytes }, unixMs, node.MemoryBytes);

@@ -37,15 +37,12 @@ public readonly record struct NodeUtilization(int Node, uint Sequence)
     /// <summary>The uncompressed size of the live keys and values of the node's replicas.</summary>
     public float StoredBytes { get; init; }
 
-    /// <summary>The size of those replicas' files. It is sent with <see cref="Health"/>, and is 0 without it.</summary>
+    /// <summary>The size of those replicas' files.</summary>
     public float DiskBytes { get; init; }
 
-    /// <summary>Error replies to clients, without redirects. A node reports them only once all nodes run 1.2.0, so a
-    /// value also means that the formats of that release may be used for this sample.</summary>
-    public float? ErrorsPerSecond { get; init; }
+    /// <summary>Error replies to clients, without redirects.</summary>
+    public float ErrorsPerSecond { get; init; }
 
-    /// <summary>A node reports it only once the upgrade to 1.4.0 is finalized, so a value also means that the formats
-    /// of that release may be used for this sample. The properties below are sent only with it.</summary>
     public EntryWork? Entry { get; init; }
 
     /// <inheritdoc cref="Balancer.NodeLoad.IsStarting"/>
@@ -59,11 +56,10 @@ public readonly record struct NodeUtilization(int Node, uint Sequence)
 
     public StorageUse Storage { get; init; }
 
-    /// <summary>A node reports it only once the upgrade to 1.5.0 is finalized.</summary>
     public HealthReport? Health { get; init; }
 
     /// <summary>The requests that pile up, as a share of those that were served. A node reports it only once the
-    /// upgrade to 1.6.0 is finalized, and only with <see cref="Health"/>.</summary>
+    /// upgrade to 1.6.0 is finalized.</summary>
     public float? UnservedShare { get; init; }
 
     public float OpsPerSecond => ReadsPerSecond + WritesPerSecond;

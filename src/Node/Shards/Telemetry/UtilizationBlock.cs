@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace ShardStore.Node.Shards.Telemetry;
 
 /// <summary>
-/// What rides on a consensus frame: one node's utilization in 64 bytes, its error rate in 4, then the demand of shards
-/// it leads, 32 bytes each, at most <see cref="DemandsMax"/>. Version 5 appends details to the node and to each demand.
+/// What rides on a consensus frame: one node's utilization, and then the demand of at most <see cref="DemandsMax"/>
+/// shards that it leads.
 /// A frame may hold several blocks, one behind the other, when the meta leader relays those of other nodes.
 /// Little-endian. Everything read is checked: a block comes from the network.
 /// </summary>
@@ -15,23 +15,6 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
     /// <summary>The newest version that 1.5.0 reads. It lacks the unserved share, which follows the health report.
     /// </summary>
     private const byte VersionBeforeUnserved = 6;
-
-    /// <summary>The newest version that 1.4.0 reads. It lacks the health report and the size of the files, which
-    /// follow the node's details.</summary>
-    private const byte VersionBeforeHealth = 5;
-
-    /// <summary>The newest version that 1.3.0 reads. It is written for a sample without entry work.</summary>
-    private const byte VersionBeforeDetails = 4;
-
-    /// <summary>The newest version that 1.1.0 reads. It is written for a sample without an error rate.</summary>
-    private const byte VersionBeforeErrors = 3;
-
-    /// <summary>The version before damage was told: a bit more for the number of demands. Still read.</summary>
-    private const byte VersionBeforeDamage = 2;
-
-    /// <summary>The version before the disk's fill: memory's share in four bytes. Still read, so that a cluster can be
-    /// upgraded node by node.</summary>
-    private const byte VersionBeforeFill = 1;
 
     /// <summary>Of the byte that counts the demands.</summary>
     private const byte DiskLowFlag = 0x80;
@@ -46,28 +29,22 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
 
     private const int NodeDetailBytes = 1 + (10 * sizeof(float));
     private const int HealthBytes = 1 + sizeof(uint) + sizeof(ulong) + (3 * sizeof(ushort)) + sizeof(float);
-    private const int DemandDetailBytes = 2 + (2 * sizeof(float));
 
-    public const int NodePartBytes = 64;
-    public const int DemandBytes = 32;
+    public const int NodePartBytes = 68 + NodeDetailBytes + HealthBytes;
+    public const int DemandBytes = 42;
 
     /// <summary>Keeps a block small; more led shards take turns (see <see
     /// cref="DemandDeltas"/>).</summary>
     public const int DemandsMax = 63;
 
-    private const int DemandsMaxBefore = 64;
-
-    public const int BlockBytesMax = NodePartBytes + sizeof(float) + NodeDetailBytes + HealthBytes + sizeof(float)
-        + (DemandsMax * (DemandBytes + DemandDetailBytes));
+    public const int BlockBytesMax = NodePartBytes + sizeof(float) + (DemandsMax * DemandBytes);
 
     /// <summary>Memory and size are sent in KiB: 32 bits hold 4 TiB.</summary>
     private const int KiB = 1024;
 
     public int EncodedBytes => BytesOf(EncodedVersion, Demands.Length);
 
-    private byte EncodedVersion =>
-        Node.ErrorsPerSecond is null ? VersionBeforeErrors : Node.Entry is null ? VersionBeforeDetails
-        : Node.Health is null ? VersionBeforeHealth : Node.UnservedShare is null ? VersionBeforeUnserved : Version;
+    private byte EncodedVersion => Node.UnservedShare is null ? VersionBeforeUnserved : Version;
 
     /// <summary>Writes the block to the start of <paramref name="into"/> and returns its length.</summary>
     public int Encode(Span<byte> into)
@@ -94,19 +71,14 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
         writer.Single(Node.ReadsPerSecond);
         writer.Single(Node.WritesPerSecond);
         writer.Single(Node.StoredBytes);
-        if (Node.ErrorsPerSecond is { } errors)
-            writer.Single(errors);
-        if (EncodedVersion > VersionBeforeDetails)
-            EncodeDetails(ref writer, Node);
-        if (EncodedVersion > VersionBeforeHealth)
-        {
-            EncodeHealth(ref writer, Node.Health.GetValueOrDefault());
-            writer.Single(Node.DiskBytes);
-        }
+        writer.Single(Node.ErrorsPerSecond);
+        EncodeDetails(ref writer, Node);
+        EncodeHealth(ref writer, Node.Health.GetValueOrDefault());
+        writer.Single(Node.DiskBytes);
         if (EncodedVersion > VersionBeforeUnserved)
             writer.Single(Node.UnservedShare.GetValueOrDefault());
         foreach (var demand in Demands)
-            EncodeDemand(ref writer, demand, EncodedVersion);
+            EncodeDemand(ref writer, demand);
         return writer.Written;
     }
 
@@ -126,19 +98,16 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
         var number = reader.UInt16();
         var sequence = reader.UInt32();
         var ageMs = reader.UInt32();
-        var node = DecodeNode(ref reader, number, sequence, bytes[0]) with
+        var node = DecodeNode(ref reader, number, sequence) with
         {
             IsDiskLow = (flags & DiskLowFlag) != 0,
-            IsDamaged = bytes[0] > VersionBeforeDamage && (flags & DamagedFlag) != 0,
+            IsDamaged = (flags & DamagedFlag) != 0,
         };
-        if (bytes[0] > VersionBeforeDetails)
-            node = DecodeDetails(ref reader, node);
-        if (bytes[0] > VersionBeforeHealth)
-            node = node with { Health = DecodeHealth(ref reader), DiskBytes = reader.Single() };
+        node = DecodeDetails(ref reader, node) with { Health = DecodeHealth(ref reader), DiskBytes = reader.Single() };
         if (bytes[0] > VersionBeforeUnserved)
             node = node with { UnservedShare = reader.Single() };
         for (var i = 0; i < demands.Length; i++)
-            demands[i] = DecodeDemand(ref reader, bytes[0]);
+            demands[i] = DecodeDemand(ref reader);
         if (reader.HasBadNumber)
         {
             error = $"utilization block of node {number}: a rate is negative or not a number";
@@ -153,32 +122,25 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
     {
         if (bytes.Length < NodePartBytes)
             return $"utilization block of {bytes.Length} bytes; at least {NodePartBytes} are needed";
-        if (bytes[0] is < VersionBeforeFill or > Version)
-            return $"utilization block version {bytes[0]}; this node reads versions {VersionBeforeFill} to {Version}";
-        var demandCount = DemandsIn(bytes);
-        var demandsMax = bytes[0] > VersionBeforeDamage ? DemandsMax : DemandsMaxBefore;
-        if (demandCount > demandsMax)
-            return $"utilization block with {demandCount} demands; at most {demandsMax} are allowed";
-        var needed = BytesOf(bytes[0], demandCount);
+        if (bytes[0] is not (VersionBeforeUnserved or Version))
+            return $"utilization block version {bytes[0]}; this node reads {VersionBeforeUnserved} and {Version}";
+        var needed = BytesOf(bytes[0], DemandsIn(bytes));
         return bytes.Length < needed ? $"utilization block of {bytes.Length} bytes; its header says {needed}" : null;
     }
 
     private static int BytesOf(byte version, int demands) =>
-        NodePartBytes + (version > VersionBeforeErrors ? sizeof(float) : 0) + (demands * DemandBytes)
-        + (version > VersionBeforeDetails ? NodeDetailBytes + (demands * DemandDetailBytes) : 0)
-        + (version > VersionBeforeHealth ? HealthBytes : 0) + (version > VersionBeforeUnserved ? sizeof(float) : 0);
+        NodePartBytes + (version > VersionBeforeUnserved ? sizeof(float) : 0) + (demands * DemandBytes);
 
-    private static int DemandsIn(ReadOnlySpan<byte> bytes) =>
-        bytes[1] & ~DiskLowFlag & (bytes[0] > VersionBeforeDamage ? ~DamagedFlag : ~0);
+    private static int DemandsIn(ReadOnlySpan<byte> bytes) => bytes[1] & ~(DiskLowFlag | DamagedFlag);
 
-    private static NodeUtilization DecodeNode(ref FieldReader reader, int number, uint sequence, byte version) =>
+    private static NodeUtilization DecodeNode(ref FieldReader reader, int number, uint sequence) =>
         new(number, sequence)
         {
             CpuShare = reader.Single(),
             CpuAttributedShare = reader.Single(),
             MemoryBytes = reader.UInt32() * (long)KiB,
-            MemoryShare = version >= VersionBeforeDamage ? reader.Half() : reader.Single(),
-            DiskShare = version >= VersionBeforeDamage ? reader.Half() : 0,
+            MemoryShare = reader.Half(),
+            DiskShare = reader.Half(),
             DiskReadBytesPerSecond = reader.Single(),
             DiskWriteBytesPerSecond = reader.Single(),
             NetworkInBytesPerSecond = reader.Single(),
@@ -188,7 +150,7 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
             ReadsPerSecond = reader.Single(),
             WritesPerSecond = reader.Single(),
             StoredBytes = reader.Single(),
-            ErrorsPerSecond = version > VersionBeforeErrors ? reader.Single() : null,
+            ErrorsPerSecond = reader.Single(),
         };
 
     private static void EncodeDetails(ref FieldWriter writer, in NodeUtilization node)
@@ -244,7 +206,7 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
         UnopenedCount = reader.UInt16(),
     };
 
-    private static void EncodeDemand(ref FieldWriter writer, in ShardDemand demand, byte version)
+    private static void EncodeDemand(ref FieldWriter writer, in ShardDemand demand)
     {
         writer.UInt32((uint)demand.ShardId);
         writer.Single(demand.ReadsPerSecond);
@@ -254,14 +216,12 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
         writer.Single(demand.CpuMicrosPerSecond);
         writer.UInt32(demand.RequestMicrosP99);
         writer.UInt32(ToKiB(demand.SizeBytes));
-        if (version <= VersionBeforeDetails)
-            return;
         writer.Half(demand.FollowerReadShare);
         writer.Single(demand.DiskReadsPerSecond);
         writer.Single(demand.EvictedBytesPerSecond);
     }
 
-    private static ShardDemand DecodeDemand(ref FieldReader reader, byte version) =>
+    private static ShardDemand DecodeDemand(ref FieldReader reader) =>
         new(reader.Int32(), reader.Single(), reader.Single())
         {
             BytesInPerSecond = reader.Single(),
@@ -269,9 +229,9 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
             CpuMicrosPerSecond = reader.Single(),
             RequestMicrosP99 = reader.UInt32(),
             SizeBytes = reader.UInt32() * (long)KiB,
-            FollowerReadShare = version > VersionBeforeDetails ? Math.Min(1, reader.Half()) : 0,
-            DiskReadsPerSecond = version > VersionBeforeDetails ? reader.Single() : 0,
-            EvictedBytesPerSecond = version > VersionBeforeDetails ? reader.Single() : 0,
+            FollowerReadShare = Math.Min(1, reader.Half()),
+            DiskReadsPerSecond = reader.Single(),
+            EvictedBytesPerSecond = reader.Single(),
         };
 
     private static uint ToKiB(long bytes) => (uint)Math.Clamp((bytes + KiB - 1) / KiB, 0, uint.MaxValue);

@@ -51,9 +51,6 @@ internal sealed class BackupEndpoints(AdminContext context)
         var stage = Query.Word(http, "stage", s_stages) ?? CutStage.Prepare;
         if (id <= 0)
             throw AdminProblem.BadQuery("id", Path.Text(http, "id"), "a whole number from 1");
-        if (stage == CutStage.Prepare
-            && !Features.ConsistentBackups.IsEnabledAt((await context.ReadAsync(http.RequestAborted)).View.Map.Level))
-            throw AdminProblem.Refused("consistent backups are available after 'shardstore ctl upgrade finalize'");
         CutProgress progress;
         while ((progress = await context.Source.AdvanceCutAsync(id, stage).WaitAsync(http.RequestAborted))
             is { IsComplete: false, Failure: null } && Stopwatch.GetElapsedTime(started) < s_stageWait)

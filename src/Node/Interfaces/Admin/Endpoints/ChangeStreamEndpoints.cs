@@ -37,11 +37,10 @@ internal sealed class ChangeStreamEndpoints(AdminContext context)
         var request = await AdminContext.BodyAsync(http, AdminJson.Default.ChangeStreamRequest);
         var wanted = DefinitionOf(Path.Text(http, "name"), request);
         var reading = await context.ReadAsync(stop);
-        reading.RequireLevel(Features.ChangeStreams.Level, "A change stream");
         if (ChangeStreamLedger.Refuse(reading.View.Changes, wanted) is { } refusal)
             throw AdminProblem.Refused(refusal);
         if (request.Adopt == true)
-            reading.RequireLevel(Features.ResilientStreams.Level, "Adopting a stream");
+            reading.Require(Features.ResilientStreams, "Adopting a stream");
         else if (reading.View.Changes.Find(wanted.Name) is null)
             await RequireFreeKeysAsync(wanted, stop);
         reading = await context.ChangeAsync(

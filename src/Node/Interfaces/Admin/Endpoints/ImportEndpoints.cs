@@ -17,8 +17,6 @@ internal sealed class ImportEndpoints(AdminContext context)
         var reading = await context.ReadAsync(http.RequestAborted);
         var loads = context.Source.Loads;
         var measure = MeasureOf(given.Metric);
-        if (measure.Whole == LoadMetric.StoredBytes && !Features.LoadDetails.IsEnabledAt(reading.View.Level))
-            throw AdminProblem.Refused($"{measure.Name} {CommandLevel.Requirement(Features.LoadDetails.Level)}");
         var import = new LoadImport(loads, measure, reading.UnixMs);
         CheckGrid(given, loads, reading.UnixMs);
         CheckShards(given, reading);

@@ -41,7 +41,6 @@ internal sealed class MaintenanceEndpoints(AdminContext context)
     {
         var reading = await context.ReadAsync(http.RequestAborted);
         var node = Find(http, reading);
-        reading.RequireLevel(CommandLevel.Release12, "Maintenance");
         var changed = await context.ChangeAsync(
             new SetMaintenance(node.Number, durationMs),
             (_, view) => view.Nodes.Any(now => now.Number == node.Number

@@ -24,6 +24,12 @@ internal sealed class MemberEndpoints(AdminContext context)
     {
         var asked = await AdminContext.BodyAsync(http, AdminJson.Default.EntryRequest);
         Check(asked);
+        // Without data, a node of an earlier release sends a greeting that this release rejects.
+        if (!http.Request.Query.ContainsKey("level"))
+        {
+            throw AdminProblem.Refused($"{asked.Name} runs an earlier release; a new node must run release "
+                + $"{CommandLevel.ReleaseOf(CommandLevel.Current)} or later");
+        }
         var record = new NodeRecord(
             0, asked.Name, "", asked.Host, asked.Port, asked.PeerPort, asked.AdminPort, asked.Zone, asked.CapacityCores,
             Draining: false)
@@ -55,7 +61,7 @@ internal sealed class MemberEndpoints(AdminContext context)
         if (reading.View.Nodes.Length > 1 && !reading.View.Shards.Any(shard => IsOn(shard, node)))
         {
             await RequireMajorityWithoutAsync(reading, node, http.RequestAborted);
-            if (Features.GracefulRemoval.IsEnabledAt(reading.View.Level) && reading.IsReachable(node.Number))
+            if (reading.IsReachable(node.Number))
                 await ReleaseClientsAsync(node);
         }
         // A drained controller gives up its leadership at about this time, which leaves the outcome unknown.
@@ -119,8 +125,7 @@ internal sealed class MemberEndpoints(AdminContext context)
     /// it is not given up while it may be the only way to restore a shard's majority.</summary>
     private static NodeRecord? FindReplaced(ClusterReading reading, EntryRequest asked)
     {
-        if (!Features.NodeReplacement.IsEnabledAt(reading.View.Level) || reading.Find(asked.Name) is not { } lost
-            || lost.EntryNonce == asked.Nonce)
+        if (reading.Find(asked.Name) is not { } lost || lost.EntryNonce == asked.Nonce)
             return null;
         if (!reading.IsDown(lost.Number))
             throw AdminProblem.Later($"{lost.Name} is already a member, and can be replaced only once it is down");

@@ -98,7 +98,6 @@ internal sealed class PolicyEndpoints(AdminContext context)
             ProfileShards.Check(policy.Profiles, reading.View.Map);
             if (policy.Scaling.Mode == ScalingMode.Automatic && context.Source.Options.Scaling.ProviderKind is null)
                 throw new PolicyException("$.scaling.mode", $"automatic needs a provider; {ScaleProviders.Advice}");
-            json = PolicyCompatibility.For(reading.View.Level, json);
             TopologyNames.Check(reading, policy.Topology);
             return ProfileShards.ForLevel(reading.View.Level, json);
         }

@@ -45,9 +45,6 @@ internal sealed class RecommendationEndpoints(AdminContext context)
         if (reason is { Length: > VetoRequest.ReasonMax })
             throw AdminProblem.BadBody(
                 $"reason: has {reason.Length} characters; the maximum is {VetoRequest.ReasonMax}");
-        // Older nodes would keep another record than the rest.
-        if (reason is { Length: > 0 } && reading.View.Nodes.Any(node => node.Level < CommandLevel.Release11))
-            throw AdminProblem.Later("reason: can be given once all nodes run this release");
         var veto = new VetoRecommendation(record.Id, minutes) { Reason = reason ?? "" };
         await ChangeAsync(http, veto, record.Id, RecommendationState.Vetoed);
     }

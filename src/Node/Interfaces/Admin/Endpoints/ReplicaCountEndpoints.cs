@@ -1,5 +1,4 @@
 using Microsoft.AspNetCore.Http;
-using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 
@@ -16,7 +15,7 @@ internal sealed class ReplicaCountEndpoints(AdminContext context)
         var count = (await AdminContext.BodyAsync(http, AdminJson.Default.ReplicaCountRequest)).Count;
         if (count is < 1 or > SetReplicaCount.CountMax)
             throw AdminProblem.BadBody($"count {count}: must be a whole number from 1 to {SetReplicaCount.CountMax}");
-        (await context.ReadAsync(http.RequestAborted)).RequireLevel(CommandLevel.Release12, "Changing the count");
+        (await context.ReadAsync(http.RequestAborted)).RequireInitialNodes("Changing the count");
         var changed = await context.ChangeAsync(
             new SetReplicaCount(count), (_, view) => view.ReplicaCount == count, http.RequestAborted);
         await WriteAsync(http, changed);

@@ -40,7 +40,7 @@ internal sealed class ReshardEndpoints(AdminContext context)
             "merge" => MergeOf(request, reading.View.Map),
             _ => throw AdminProblem.BadBody($"kind '{request.Kind}': must be split or merge"),
         };
-        reading.RequireLevel(CommandLevel.Release12, $"A {request.Kind}");
+        reading.RequireInitialNodes($"A {request.Kind}");
         var id = 0L;
         var changed = await context.ChangeAsync(
             start, (result, view) => view.Reshards.Records.ContainsKey(id = result.Id), http.RequestAborted);

@@ -33,7 +33,6 @@ internal sealed class RestoreEndpoints(AdminContext context)
         if (first < 0 || last < first || last >= ShardMap.SlotCount)
             throw AdminProblem.BadBody($"slots {first} to {last}: must be within 0 to {ShardMap.SlotCount - 1}");
         var reading = await context.ReadAsync(http.RequestAborted);
-        reading.RequireLevel(Features.DisasterRecovery.Level, "Raising key versions");
         var replies = await Task.WhenAll(reading.View.Map.Shards
             .Where(shard => shard.FirstSlot <= last && shard.LastSlot >= first)
             .Select(shard => context.Source.AskAsync(

@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
 using ShardStore.Balancer.Gains;
 using ShardStore.Node.ClusterState.Events;
 using ShardStore.Node.Coordination.Cluster;
@@ -7,7 +9,7 @@ namespace ShardStore.Node.Interfaces.Admin.Overloads;
 
 /// <summary>How many overloads ended in which way. Every overload event carries the totals, so that any node can report
 /// them and the next controller can continue counting.</summary>
-internal sealed record OverloadTally(long SinceMs)
+internal sealed partial record OverloadTally(long SinceMs)
 {
     public int Avoided { get; init; }
     public int Foreseen { get; init; }
@@ -21,7 +23,8 @@ internal sealed record OverloadTally(long SinceMs)
 
     /// <summary>Null if no overload has been recorded.</summary>
     public static OverloadTally? Of(IEnumerable<EventRecord> events) =>
-        events.LastOrDefault(record => record.Kind == EventKinds.Overload)?.Fields()?.Overloads is { } counts
+        events.LastOrDefault(record => record.Kind == EventKinds.Overload) is { } last
+        && (last.Data?.Overloads ?? CountsIn(last.Text)) is { } counts
             ? new OverloadTally(counts.SinceMs)
             {
                 Avoided = counts.Avoided,
@@ -49,4 +52,18 @@ internal sealed record OverloadTally(long SinceMs)
         InVain = InVain,
         Sentence = $"{EventText.Totals(Counts)}.",
     };
+
+    /// <summary>Releases before 1.2.0 stored the totals only in the sentence of the event.</summary>
+    private static OverloadCounts? CountsIn(string text)
+    {
+        if (StoredTotals().Match(text) is not { Success: true, Groups: var fields }
+            || !DateTimeOffset.TryParse(fields[1].Value, CultureInfo.InvariantCulture, out var since))
+            return null;
+        return new OverloadCounts(since.ToUnixTimeMilliseconds(), Count(2), Count(3), Count(4), Count(5));
+
+        int Count(int field) => int.Parse(fields[field].Value, CultureInfo.InvariantCulture);
+    }
+
+    [GeneratedRegex(@"; since (\S+ \S+): ([0-9]{1,9}) avoided, ([0-9]{1,9})\D+([0-9]{1,9})\D+([0-9]{1,9})\D+$")]
+    private static partial Regex StoredTotals();
 }

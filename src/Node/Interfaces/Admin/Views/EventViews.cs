@@ -14,7 +14,7 @@ internal static class EventViews
         var started = new Dictionary<long, EventMove>();
         foreach (var record in reading.View.Events)
         {
-            var data = record.Fields();
+            var data = record.Data;
             if (data is { Type: EventTypes.MigrationStarted, Migration: { } id, Move: { } move })
                 started[id] = move;
             if (record.Id <= after)

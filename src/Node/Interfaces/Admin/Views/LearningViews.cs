@@ -19,14 +19,12 @@ internal static class LearningViews
         var isDraining = view.Nodes.Any(node => node.Draining
             && view.Map.Shards.Any(shard => shard.Replicas.Any(replica => replica.Node == node.Number)));
         var (guard, hand) = (state.Guard, TuningAgent.HandOf(policy, state, isDraining));
-        var isWaiting = view.Level < CommandLevel.Release12;
-        var learned = isWaiting || policy.Learning == LearningMode.Off ? null : Learned(state, policy, hand);
+        var learned = policy.Learning == LearningMode.Off ? null : Learned(state, policy, hand);
         return new LearningView
         {
             Mode = Words.Camel(policy.Learning.ToString()),
             AgentSha256 = DigestOf(state),
             Training = Invariant($"online, {state.Intervals} intervals on this cluster"),
-            Problem = isWaiting ? "it starts once every node runs release 1.2.0 or later" : null,
             Falls = guard.Falls,
             CostRatio = guard.Expected > 0 ? guard.AgentCost / guard.Expected : null,
             AgentIntervals = guard.AgentIntervals,

@@ -11,10 +11,9 @@ internal static class UpgradeViews
 {
     public static UpgradeView Of(ClusterReading reading, (NodeRecord Node, NodeRelease? Release)[] members)
     {
-        var finalized = reading.View.FinalizedLevel;
+        var finalized = Math.Max(CommandLevel.Previous, reading.View.FinalizedLevel);
         var isFinalized = finalized >= CommandLevel.Current;
-        var rollbackLevel = members.Select(member => member.Release?.DirectoryLevel ?? 0)
-            .Append(finalized).Append(CommandLevel.Automatic).Max();
+        var rollbackLevel = members.Select(member => member.Release?.DirectoryLevel ?? 0).Append(finalized).Max();
         return new UpgradeView
         {
             Release = NodeRelease.Own.Version,

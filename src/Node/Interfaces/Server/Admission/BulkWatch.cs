@@ -50,7 +50,7 @@ internal sealed class BulkWatch
     private void Tick(MetadataAccess node, long nowMicros)
     {
         if (nowMicros < _nextMicros || nowMicros >= Volatile.Read(ref _waitingUntilMicros)
-            || HasLightClients(nowMicros) || !Features.Tenants.IsEnabledAt(node.Routing.Map.Level))
+            || HasLightClients(nowMicros))
             return;
         _nextMicros = long.MaxValue;
         var nodes = node.Routing.Map.Nodes.Select(each => each.Number).Where(each => !node.Routing.IsDown(each));

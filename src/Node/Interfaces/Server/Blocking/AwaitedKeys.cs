@@ -43,7 +43,7 @@ internal sealed class AwaitedKeys
         _cluster = cluster;
         if (messenger is null)
             return;
-        _announcer = new(cluster, messenger, MessageTopic.AwaitedKeys, Features.RemoteWaiters,
+        _announcer = new(cluster, messenger, MessageTopic.AwaitedKeys,
             message => Write(message, isAdded: true, OfNode(cluster.SelfNode)));
         messenger.Handle(MessageTopic.AwaitedKeys, OnMessage);
         messenger.Disconnected += Forget;

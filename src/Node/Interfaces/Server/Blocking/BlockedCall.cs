@@ -307,8 +307,7 @@ internal sealed class BlockedCall : IRequestOwner
         if (IsPaused && pause.TryHold(_session, _request.Spec, Continue))
             return;
         IsPaused = false;
-        var isMarked = _plan.GroupAt > 0 && Features.ConsumerActivity.IsEnabledAt(_session.Server.Cluster.Map.Level);
-        PrepareAttempt(isMarked ? AttemptArguments.AsGroupRetry(_arguments.List, _plan) : _arguments, isLast);
+        PrepareAttempt(_plan.GroupAt > 0 ? AttemptArguments.AsGroupRetry(_arguments.List, _plan) : _arguments, isLast);
         // The user may have lost a permission during the wait.
         var changes = _session.Server.Cluster.Map.Changes;
         if (_session.Account?.Rights.Check(_request.Spec, _arguments.List, Database, changes)

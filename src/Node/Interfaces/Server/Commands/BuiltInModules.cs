@@ -11,8 +11,7 @@ internal static class BuiltInModules
     /// <summary>2.8.0, the release of both modules whose replies the commands follow.</summary>
     private const int Release = 20800;
 
-    private static readonly (string Name, Feature Feature)[] s_modules =
-        [("ReJSON", Features.Json), ("bf", Features.BloomFilters)];
+    private static readonly string[] s_names = ["ReJSON", "bf"];
 
     public static CommandSpec Container => new("module", -2, CommandFlags.None, "List the built-in modules")
     {
@@ -23,26 +22,22 @@ internal static class BuiltInModules
         ],
     };
 
-    public static IEnumerable<string> ReportLines(ConnectionSession session) => Enabled(session)
+    public static IEnumerable<string> ReportLines() => s_names
         .Select(name => $"module:name={name},ver={Release},api=1,filters=0,usedby=[],using=[],options=[]");
 
     public static bool Has(ReadOnlySpan<byte> module, CommandSpec command) =>
         Token.Is(module, "ReJSON"u8) ? command.Group == "json" : Token.Is(module, "bf"u8) && command.Group == "bf";
 
-    private static string[] Enabled(ConnectionSession session) =>
-        [.. s_modules.Where(each => each.Feature.IsEnabledAt(session.Map.Level)).Select(each => each.Name)];
-
     private static void List(ConnectionSession session, ClientRequest request)
     {
-        WriteList(session, request.Reply);
+        WriteList(request.Reply);
         request.Complete();
     }
 
-    public static void WriteList(ConnectionSession session, RespWriter reply)
+    public static void WriteList(RespWriter reply)
     {
-        var names = Enabled(session);
-        reply.WriteArrayHeader(names.Length);
-        foreach (var name in names)
+        reply.WriteArrayHeader(s_names.Length);
+        foreach (var name in s_names)
         {
             reply.WriteMapHeader(4);
             reply.WriteBulk("name"u8);

@@ -160,7 +160,7 @@ internal static class CommandDispatcher
     private static void Route(ConnectionSession session, ClientRequest request)
     {
         var error = ShardTarget.Find(
-            session.Map, request.Spec, request.Arguments.List, out var target, session.MayCrossShards);
+            session.Map, request.Spec, request.Arguments.List, out var target, session.IsStandalone);
         if (error != null)
         {
             request.Fail(error);

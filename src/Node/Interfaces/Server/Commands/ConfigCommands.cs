@@ -88,7 +88,8 @@ internal static class ConfigCommands
         ConnectionSession session, ClientRequest request, List<KeyValuePair<string, string>> pairs)
     {
         var cluster = request.IsDetached ? null : session.Server.Options.ClusterParameters;
-        var shared = pairs.FindAll(pair => cluster?.Covers(pair.Key, session.IsStandalone) == true);
+        var shared = pairs.FindAll(
+            pair => cluster is not null && ClusterParameters.Covers(pair.Key, session.IsStandalone));
         if (shared.Count > 0)
             BackgroundCommand.Run(session, request, () => cluster!.StoreAsync(shared), ApplyRest);
         else

@@ -42,10 +42,7 @@ internal static class ConnectionCommands
         database = (int)number;
         if (!isNumber)
             return RespErrorText.NotAnInteger;
-        if (number == 0 || Features.Databases.IsEnabledAt(session.Map.Level))
-            return DatabaseCommands.CheckRange(select, arguments, session.Server.Live.DatabaseCount);
-        return $"{(session.IsStandalone ? RespErrorText.DbIndexOutOfRange : RespErrorText.SelectRefused)}; "
-            + $"database {number} {CommandLevel.Requirement(Features.Databases.Level)}";
+        return DatabaseCommands.CheckRange(select, arguments, session.Server.Live.DatabaseCount);
     }
 
     private static void Ping(ConnectionSession session, ClientRequest request)

@@ -19,7 +19,7 @@ internal static class EarlyReplies
     {
         PrepareReply? prepare = request.Spec.Name == "info" ? StatusReportCommand.Prepare
             : request.Spec.Name == "memory|stats" ? MemoryCommands.PrepareStatistics
-            : request.Spec.Has(CommandFlags.ReportsUsage) && session.MayCrossShards ? PrepareUsage : null;
+            : request.Spec.Has(CommandFlags.ReportsUsage) && session.IsStandalone ? PrepareUsage : null;
         if (prepare is null)
             return false;
         session.Hold();

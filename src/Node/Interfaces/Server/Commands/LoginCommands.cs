@@ -173,7 +173,7 @@ internal static class LoginCommands
         reply.WriteBulk("role"u8);
         reply.WriteBulk("master"u8);
         reply.WriteBulk("modules"u8);
-        BuiltInModules.WriteList(session, reply);
+        BuiltInModules.WriteList(reply);
         if (zone.Length == 0)
             return;
         reply.WriteBulk("availability_zone"u8);

@@ -45,8 +45,6 @@ internal static class NodeWideCommands
     /// </summary>
     public static string? RefuseSwap(ConnectionSession session) =>
         !session.IsStandalone ? "ERR SWAPDB is not allowed in cluster mode; use the standalone port"
-        : !Features.Databases.IsEnabledAt(session.Map.Level)
-            ? $"ERR 'swapdb' {CommandLevel.Requirement(Features.Databases.Level)}"
         : session.Map.Shards.IsEmpty ? RespErrorText.SlotNotServed : null;
 
     private static void Swap(ConnectionSession session, ClientRequest request)

@@ -97,11 +97,6 @@ internal static class PubSubCommands
             return $"ERR channel and message have {bytes} bytes; the limit is {ReplicaHostOptions.CommandBytesMax}";
         if (server.Options.Relay is not { } relay || server.Cluster.Map.Nodes.Length <= 1)
             return null;
-        if (!Features.LargeMessages.IsEnabledAt(server.Cluster.Map.Level))
-        {
-            return $"ERR channel and message have {bytes} bytes; more than {PublishedCodec.WholeBytesMax} "
-                + CommandLevel.Requirement(Features.LargeMessages.Level);
-        }
         return relay.HasRoomFor(bytes) ? null
             : "SHARDSTORE.OVERLOADED other nodes are still receiving the large messages before this one; retry later";
     }

@@ -26,7 +26,7 @@ internal static class StatusReport
         Section("Stats", () => StatLines(server));
         Section("Replication", () => ReplicationLines(server, session.IsStandalone));
         Section("CPU", CpuLines);
-        Section("Modules", () => BuiltInModules.ReportLines(session));
+        Section("Modules", BuiltInModules.ReportLines);
         Section("Commandstats", () => server.Calls.Lines(), inDefault: false);
         Section("Errorstats", () => server.Errors.Lines());
         Section("Latencystats", () => server.Calls.PercentileLines(), inDefault: false);

@@ -49,7 +49,7 @@ internal static class TransactionCommands
     private static RequestOutcome? WhyNotQueued(ConnectionSession session, ClientRequest request)
     {
         var spec = request.Spec;
-        if (spec.Has(CommandFlags.NoMulti) && !(spec.Name == "scan" && session.MayCrossShards))
+        if (spec.Has(CommandFlags.NoMulti) && !(spec.Name == "scan" && session.IsStandalone))
             return "ERR Command not allowed inside a transaction";
         var limits = session.Server.Options.Limits;
         if (session.Transaction.Queue.Count >= limits.QueuedCommandsMax)
@@ -60,12 +60,12 @@ internal static class TransactionCommands
         if (spec.Name == "swapdb" && NodeWideCommands.RefuseSwap(session) is { } refusal)
             return refusal;
         if (spec.Scope == CommandScope.Node)
-            return map.Shards.Length == 1 || session.MayCrossShards
+            return map.Shards.Length == 1 || session.IsStandalone
                 ? null : "ERR Command covers several shards: not allowed inside a transaction";
         if (spec.Scope == CommandScope.Connection
             || (SplitTransaction.IsAllowed(session) && KeyFanOut.Covers(session, spec, request.Arguments.List)))
             return null;
-        return ShardTarget.Find(map, spec, request.Arguments.List, out var target, session.MayCrossShards)
+        return ShardTarget.Find(map, spec, request.Arguments.List, out var target, session.IsStandalone)
             ?? CommandDispatcher.MovedElsewhere(session, target)
             ?? (spec.Has(CommandFlags.DenyOutOfMemory) && IsFull(session, target) ? MemoryLimit.Refusal : null);
     }
@@ -118,7 +118,7 @@ internal static class TransactionCommands
             return;
         }
         var arguments = request.Arguments.List;
-        var error = ShardTarget.Find(session.Map, request.Spec, arguments, out var target, session.MayCrossShards);
+        var error = ShardTarget.Find(session.Map, request.Spec, arguments, out var target, session.IsStandalone);
         if (error == null && arguments.Count - 1 > session.Server.Options.Limits.WatchedKeysMax)
             error = TooManyWatches(session);
         if (error != null)

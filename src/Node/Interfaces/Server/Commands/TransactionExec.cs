@@ -165,8 +165,7 @@ internal static class TransactionExec
     private static bool TryAddSelect(
         ConnectionSession session, ClientRequest request, QueuedCommand select, ref int selected)
     {
-        if (!Features.Databases.IsEnabledAt(session.Map.Level)
-            || ConnectionCommands.CheckSelect(session, select.Spec, select.Arguments.List, out var database) != null)
+        if (ConnectionCommands.CheckSelect(session, select.Spec, select.Arguments.List, out var database) != null)
             return false;
         DatabaseCommands.AddSelect(request.Arguments, selected = database);
         (request.Connection.Afterwards ??= []).Add(() => session.Database = database);
@@ -203,7 +202,7 @@ internal static class TransactionExec
     /// <summary>Finds the shard of the queued and the watched keys. It is 0 if there are none.</summary>
     private static RequestOutcome? FindTarget(ConnectionSession session, out ShardTarget target)
     {
-        target = new() { MayCross = session.MayCrossShards };
+        target = new() { MayCross = session.IsStandalone };
         var map = session.Map;
         foreach (var command in session.Transaction.Queue)
         {

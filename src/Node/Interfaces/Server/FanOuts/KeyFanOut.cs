@@ -19,7 +19,7 @@ internal sealed class KeyFanOut(ConnectionSession session, ClientRequest parent)
     public static bool Covers(ConnectionSession session, CommandSpec spec, ArgumentList arguments)
     {
         if (spec.HasSingleKey || spec.Name is not ("mget" or "mset" or "del" or "unlink" or "exists" or "touch")
-            || (session.MayCrossShards && !session.SplitsTransactions))
+            || (session.IsStandalone && !session.SplitsTransactions))
             return false;
         var (keys, rest) = Math.DivRem(arguments.Count - 1, spec.Keys[0].Step);
         foreach (var (index, _) in spec.KeysOf(arguments))

@@ -59,7 +59,7 @@ internal sealed class ShardFanOut(
             Ask(successors.Where(range => Slot is not { } slot || range.Holds(slot)));
             return false;
         }
-        // Release 1.0.0 accepts no forwarded requests, so a shard that has moved is left to its new leader.
+        // A shard that has moved without being followed is left to its new leader.
         return part is not { Slot: < 0, Outcome: RequestOutcome.NotLeader }
             && !(OmitsUnavailable && part.IsError && part.Failure is null);
     }

@@ -77,7 +77,7 @@ internal sealed partial class ClientScriptCall(ConnectionSession session, Client
     /// <summary>A script without keys runs on a shard that this node leads, if there is one.</summary>
     public static ShardTarget AnyShard(ConnectionSession session) =>
         (session.Map.Shard(session.Server.Cluster.LedShards.FirstOrDefault()) ?? session.Map.ShardOfSlot(0)) is { } any
-            ? new ShardTarget(any.Id, any.FirstSlot) { MayCross = session.MayCrossShards } : default;
+            ? new ShardTarget(any.Id, any.FirstSlot) { MayCross = session.IsStandalone } : default;
 
     /// <summary>Sends a request with scripts to its shard. They may write, so they are ordered like writes.</summary>
     public static void Submit(ConnectionSession session, ClientRequest request, ShardTarget target)
@@ -119,7 +119,7 @@ internal sealed partial class ClientScriptCall(ConnectionSession session, Client
     {
         var routed = Math.Max(0, request.Slot);
         var (lowest, highest) = (Math.Min(Slots.Lowest, routed), Math.Max(Slots.Highest, routed));
-        if (lowest < highest && !session.MayCrossShards)
+        if (lowest < highest && !session.IsStandalone)
             session.Server.Options.Crossings.Add(lowest, highest);
         foreach (var line in CollectionsMarshal.AsSpan(_monitored))
             session.Server.Monitors.Publish(line, isForwarded: session.Connection is null);

@@ -48,8 +48,6 @@ public sealed class ScriptDirectory
 
     internal int ScriptCount => _cache.Digests.Union(_state.Scripts.Keys).Count();
 
-    private bool IsSupported => _access is null || _access.Routing.Map.Level >= CommandLevel.Release12;
-
     /// <summary>Finds the program for a command such as EVALSHA and its first argument.</summary>
     internal (LuaProgram? Program, string? Error) Find(CommandSpec command, ReadOnlySpan<byte> argument)
     {
@@ -118,11 +116,6 @@ public sealed class ScriptDirectory
         catch (CommandException invalid)
         {
             return invalid.Message;
-        }
-        if (!IsSupported)
-        {
-            return change is FlushScripts or AddLibraries { Libraries: [] } ? null
-                : "ERR scripts and functions require all nodes to be upgraded first";
         }
         var result = _access is null ? ApplyLocally(change) : await CommitAsync(_access, change).ConfigureAwait(false);
         return result.Ok ? null : result.IsFinal ? result.Error : $"ERR failed to store the change: {result.Error}";

@@ -8,7 +8,7 @@ namespace ShardStore.Node.Interfaces.Server.Standalone;
 /// message may have been lost. The caller holds the table's lock.
 /// <code>is-complete row*</code></summary>
 internal sealed class PeerAnnouncer(
-    IClusterView cluster, PeerMessenger messenger, MessageTopic topic, Feature feature, Action<FrameBuffer> writeAll)
+    IClusterView cluster, PeerMessenger messenger, MessageTopic topic, Action<FrameBuffer> writeAll)
 {
     // The nodes that have a current copy, with the epoch of their connection.
     private readonly Dictionary<int, int> _informed = [];
@@ -20,7 +20,7 @@ internal sealed class PeerAnnouncer(
     {
         var map = cluster.Map;
         _hasChanged |= writeChange is not null;
-        foreach (var entry in _hasChanged && feature.IsEnabledAt(map.Level) ? map.Nodes : [])
+        foreach (var entry in _hasChanged ? map.Nodes : [])
         {
             var (node, epoch) = (entry.Number, messenger.EpochOf(entry.Number));
             var isInformed = _informed.Remove(node, out var before) && before == epoch;

@@ -99,7 +99,7 @@ internal sealed class PeerInterests
         var (map, hasSent) = (_server.Cluster.Map, false);
         lock (_gate)
         {
-            foreach (var node in map.Level >= CommandLevel.Release12 ? map.Nodes : [])
+            foreach (var node in map.Nodes)
             {
                 var current = (_own, _messenger.EpochOf(node.Number));
                 if (node.Number == _messenger.Self || _announced.GetValueOrDefault(node.Number) == current

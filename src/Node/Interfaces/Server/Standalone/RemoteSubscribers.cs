@@ -22,7 +22,7 @@ internal sealed class RemoteSubscribers
     public RemoteSubscribers(ChannelBoard own, IClusterView cluster, PeerMessenger messenger)
     {
         _own = own;
-        _announcer = new(cluster, messenger, MessageTopic.Subscribers, Features.SubscriberCounts,
+        _announcer = new(cluster, messenger, MessageTopic.Subscribers,
             message => Write(message, s_kinds.SelectMany(OwnNames, (kind, name) => (kind, name))));
         own.Changed += OnChanged;
         messenger.Handle(MessageTopic.Subscribers, OnMessage);

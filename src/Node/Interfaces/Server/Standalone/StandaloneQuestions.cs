@@ -26,7 +26,7 @@ internal sealed class StandaloneQuestions(ServerState server)
     private MetadataAccess? _access;
 
     private IEnumerable<int> ScriptPeers => server.Cluster.Map.Nodes.Select(static node => node.Number)
-        .Where(node => node != server.Cluster.SelfNode && Features.RemoteScripts.IsEnabledAt(server.Cluster.Map.Level));
+        .Where(node => node != server.Cluster.SelfNode);
 
     /// <summary>Must be called before the loops start, unless the server belongs to no cluster.</summary>
     public void Connect(MetadataAccess access)

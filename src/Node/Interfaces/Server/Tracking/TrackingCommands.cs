@@ -86,8 +86,6 @@ internal static class TrackingCommands
     private static void Start(ConnectionSession session, Options options)
     {
         var (mode, redirectId, added, isNoLoop) = options;
-        CommandException.ThrowIf(isNoLoop && !Features.NoLoopTracking.IsEnabledAt(session.Map.Level),
-            "ERR NOLOOP is not available until the upgrade is finalized; run `shardstore ctl upgrade finalize`");
         CommandException.ThrowIf(
             added.Count > 0 && mode != TrackingMode.Broadcast, "ERR PREFIX option requires BCAST mode to be enabled");
         CommandException.ThrowIf(session.Tracking is { } current && current.Mode != mode,
