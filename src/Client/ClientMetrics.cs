@@ -22,14 +22,6 @@ public static class ClientMetrics
     private static readonly Counter<long> s_timeouts = s_meter.CreateCounter<long>(
         "shardstore.client.timeouts", "{timeout}", "Calls that timed out.");
 
-    // By the conventions these two are about waiting for a connection, which nobody does here. Kept for dashboards that
-    // read them since the first version.
-    private static readonly UpDownCounter<long> s_activeBefore = s_meter.CreateUpDownCounter<long>(
-        "db.client.connection.pending_requests", "{request}", "Deprecated alias of shardstore.client.active_calls.");
-
-    private static readonly Counter<long> s_timeoutsBefore = s_meter.CreateCounter<long>(
-        "db.client.connection.timeouts", "{timeout}", "Deprecated alias of shardstore.client.timeouts.");
-
     private static readonly Counter<long> s_retries = s_meter.CreateCounter<long>(
         "shardstore.client.retries", "{retry}", "Retries, not counting redirects.");
 
@@ -39,9 +31,9 @@ public static class ClientMetrics
     /// <summary>True while somebody listens to how long calls take.</summary>
     internal static bool TimesCalls => s_duration.Enabled;
 
-    internal static void OnStart() => AddActive(1);
+    internal static void OnStart() => s_active.Add(1);
 
-    internal static void OnEnd() => AddActive(-1);
+    internal static void OnEnd() => s_active.Add(-1);
 
     internal static void OnTimed(TimeSpan time, string name, TagList tags)
     {
@@ -50,19 +42,9 @@ public static class ClientMetrics
         s_duration.Record(time.TotalSeconds, tags);
     }
 
-    internal static void OnTimeout()
-    {
-        s_timeouts.Add(1);
-        s_timeoutsBefore.Add(1);
-    }
+    internal static void OnTimeout() => s_timeouts.Add(1);
 
     internal static void OnRetry() => s_retries.Add(1);
 
     internal static void OnRedirect() => s_redirects.Add(1);
-
-    private static void AddActive(int calls)
-    {
-        s_active.Add(calls);
-        s_activeBefore.Add(calls);
-    }
 }

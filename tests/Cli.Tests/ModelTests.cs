@@ -65,7 +65,7 @@ public sealed class ModelTests : IAsyncLifetime
     {
         _admin.Answer("PUT /api/v1/model", "{" + Acts + "}");
         var shipped = Path.Combine(AppContext.BaseDirectory, LstmForecaster.ShippedModel);
-        Assert.Equal(0, (await CtlAsync("model", "load", shipped, "--note", "july", "--by-hand")).ExitCode);
+        Assert.Equal(0, (await CtlAsync("model", "load", shipped, "--note", "july", "--manual")).ExitCode);
         var sent = Assert.Single(_admin.Requests);
         Assert.Contains((await File.ReadAllTextAsync(shipped + ".sha256"))[..64], sent);
         Assert.Contains("\"note\":\"july\",\"byHand\":true", sent);

@@ -47,10 +47,4 @@ public sealed record MoveLimits
     /// <summary>A larger shard is split, because it would take too long to move or repair. Unit: bytes. Default 16 GB.
     /// Range 1 MB–10 TB.</summary>
     public double ShardBytesMax { get; init; } = 16e9;
-
-    // Without effect. Stored documents have them, and programs that read one expect them.
-    public double GapFractionMax { get; init; } = 0.5;
-    public double LeaderFloor { get; init; } = 0.005;
-    public double ReplicaFloor { get; init; } = 0.005;
-    public double ConcentrationMax { get; init; } = 0.95;
 }

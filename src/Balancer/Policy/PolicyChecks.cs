@@ -47,30 +47,6 @@ public static class PolicyChecks
             p => p.Topology.PricePerGigabyte.BetweenRegions),
     ];
 
-    /// <summary>Fields that are read, checked and written back, and change nothing.</summary>
-    public static readonly IReadOnlyList<NumberRange> Retired =
-    [
-        new("$.triggers.reserve", 0, 0.5, "fraction of the threshold", p => p.Triggers.Reserve),
-        new("$.triggers.headroom", 0, 0.5, "fraction of the threshold", p => p.Triggers.Headroom),
-        new("$.triggers.clearance", 0, 0.5, "fraction of the threshold", p => p.Triggers.Clearance),
-        new("$.triggers.alarmMinutes", 0.1, 1440, "minutes", p => p.Triggers.AlarmMinutes),
-        new("$.triggers.holdMinutes", 0, 1440, "minutes", p => p.Triggers.HoldMinutes),
-        new("$.triggers.errorCorrelation", 0, 1, "", p => p.Triggers.ErrorCorrelation),
-        new("$.triggers.marginSeconds", 0, 3600, "seconds", p => p.Triggers.MarginSeconds),
-        new("$.triggers.atOnceChance", 0, 1, "probability", p => p.Triggers.AtOnceChance),
-        new("$.triggers.replicaChance", 0, 1, "probability", p => p.Triggers.ReplicaChance),
-        new("$.triggers.urgencyMin", 0, 100, "points", p => p.Triggers.UrgencyMin),
-        new("$.triggers.meanTolerance", 0, 1, "fraction", p => p.Triggers.MeanTolerance),
-        new("$.limits.gapFractionMax", 0.05, 0.5, "fraction of the gap", p => p.Limits.GapFractionMax),
-        new("$.limits.leaderFloor", 0, 1, "fraction of the source", p => p.Limits.LeaderFloor),
-        new("$.limits.replicaFloor", 0, 1, "fraction of the source", p => p.Limits.ReplicaFloor),
-        new("$.limits.concentrationMax", 0.5, 1, "fraction of the node", p => p.Limits.ConcentrationMax),
-    ];
-
-    /// <summary>Paths of the retired fields to which a policy gives a value of its own.</summary>
-    public static IEnumerable<string> WithoutEffect(BalancingPolicy policy) => Retired
-        .Where(range => range.Read(policy) != range.Read(PolicyPresets.Of(policy.Preset))).Select(range => range.Path);
-
     /// <summary>Throws <see cref="PolicyException"/> on the first field that is out of its range.</summary>
     public static void Check(BalancingPolicy policy)
     {
@@ -90,7 +66,7 @@ public static class PolicyChecks
             throw new PolicyException("$.splits", $"{splits} is not allowed; use off, approve or automatic");
         if (policy.Preset is { } preset)
             PolicyPresets.Of(preset);
-        foreach (var range in Numbers.Concat(Retired))
+        foreach (var range in Numbers)
             CheckRange(range, range.Read(policy));
         if (policy.Triggers.TrustQuantile < policy.Triggers.ActQuantile)
         {

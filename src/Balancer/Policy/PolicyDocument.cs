@@ -20,10 +20,19 @@ public static class PolicyDocument
         AllowDuplicateProperties = false,
     };
 
+    /// <summary>Fields without effect, which earlier releases have stored and printed with every policy.</summary>
+    private static readonly (string Section, string Names)[] s_retired =
+    [
+        ("triggers", "reserve headroom clearance alarmMinutes holdMinutes errorCorrelation marginSeconds atOnceChance "
+            + "replicaChance urgencyMin meanTolerance"),
+        ("limits", "gapFractionMax leaderFloor replicaFloor concentrationMax"),
+    ];
+
     public static BalancingPolicy Parse(string json)
     {
         var given = ReadObject(json);
         CheckFormat(given);
+        RemoveRetired(given);
         // The generated reader fills fields that are left out with zeros, so the document is laid over the defaults.
         var merged = ToNode(PolicyPresets.Of(PresetOf(given)));
         Overlay(merged, given, "$");
@@ -75,6 +84,15 @@ public static class PolicyDocument
             throw new PolicyException("$", error.Message);
         }
     }
+
+    /// <summary>Returns the paths of the fields that the document had.</summary>
+    public static string[] RemoveRetired(JsonObject given) =>
+    [
+        .. from retired in s_retired
+           from name in retired.Names.Split(' ')
+           where given[retired.Section] is JsonObject section && section.Remove(name)
+           select $"$.{retired.Section}.{name}",
+    ];
 
     private static string? PresetOf(JsonObject given) => given["preset"] switch
     {

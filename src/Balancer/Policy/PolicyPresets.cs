@@ -1,8 +1,7 @@
 namespace ShardStore.Balancer;
 
 /// <summary>Named starting points: a document says <c>"preset":"cost"</c> and then only what it wants otherwise. They
-/// move weights and knobs within what <see cref="PolicyChecks"/> allows; the defaults lie between them. Their retired
-/// fields stay, so that a document which spells them out is the preset still.</summary>
+/// move weights and knobs within what <see cref="PolicyChecks"/> allows; the defaults lie between them.</summary>
 public static class PolicyPresets
 {
     /// <summary>Fewer moves and fewer bytes: nodes run fuller, and only a likely overload is worth a move.</summary>
@@ -25,35 +24,21 @@ public static class PolicyPresets
         {
             Preset = Cost,
             Weights = new ObjectiveWeights { Availability = 1, Performance = 1, Cost = 3 },
-            Triggers = new TriggerRules
-            {
-                Threshold = 0.85,
-                TrustQuantile = 0.9,
-                ReplicaChance = 0.98,
-                UrgencyMin = 25,
-            },
-            Limits = new MoveLimits { ReplicaMovesMax = 2, CooldownSeconds = 1800, ReplicaFloor = 0.01 },
+            Triggers = new TriggerRules { Threshold = 0.85, TrustQuantile = 0.9 },
+            Limits = new MoveLimits { ReplicaMovesMax = 2, CooldownSeconds = 1800 },
         },
         Performance => new BalancingPolicy
         {
             Preset = Performance,
             Weights = new ObjectiveWeights { Availability = 1, Performance = 3, Cost = 1 },
-            Triggers = new TriggerRules { Threshold = 0.7, ActQuantile = 0.9, UrgencyMin = 15 },
+            Triggers = new TriggerRules { Threshold = 0.7, ActQuantile = 0.9 },
             Limits = new MoveLimits { ReplicaMovesPerNodeMax = 1, BytesPerSecondMax = 30_000_000 },
         },
         Availability => new BalancingPolicy
         {
             Preset = Availability,
             Weights = new ObjectiveWeights { Availability = 3, Performance = 1, Cost = 1 },
-            Triggers = new TriggerRules
-            {
-                Threshold = 0.75,
-                ActQuantile = 0.95,
-                TrustQuantile = 0.99,
-                ReplicaChance = 0.6,
-                MarginSeconds = 180,
-                UrgencyMin = 20,
-            },
+            Triggers = new TriggerRules { Threshold = 0.75, ActQuantile = 0.95, TrustQuantile = 0.99 },
         },
         _ => throw new PolicyException(
             "$.preset", $"'{name}' is not a known preset; use {string.Join(", ", Names)}, or omit the field"),

@@ -43,8 +43,6 @@ public static class PolicySchema
         };
         foreach (var range in PolicyChecks.Numbers)
             Limit(schema, range);
-        foreach (var range in PolicyChecks.Retired)
-            Limit(schema, range)["deprecated"] = true;
         schema["required"] = new JsonArray("format");
         return schema;
     }
@@ -60,7 +58,7 @@ public static class PolicySchema
         return node;
     }
 
-    private static JsonObject Limit(JsonObject schema, PolicyChecks.NumberRange range)
+    private static void Limit(JsonObject schema, PolicyChecks.NumberRange range)
     {
         var node = schema;
         foreach (var name in range.Path.Split('.').Skip(1))
@@ -69,6 +67,5 @@ public static class PolicySchema
         node["maximum"] = range.Max;
         if (range.Unit.Length > 0)
             node["description"] = $"Unit: {range.Unit}.";
-        return node;
     }
 }

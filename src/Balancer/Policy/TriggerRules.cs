@@ -23,17 +23,4 @@ public sealed record TriggerRules
     /// <summary>Reactive, and predictive where there is no forecast to trust: that many last samples must all be over
     /// the threshold. Default 5. Range 1–60.</summary>
     public int AgreeingSamples { get; init; } = 5;
-
-    // Without effect. Stored documents have them, and programs that read one expect them.
-    public double Reserve { get; init; } = 0.02;
-    public double Headroom { get; init; }
-    public double Clearance { get; init; }
-    public double AlarmMinutes { get; init; } = 60;
-    public double HoldMinutes { get; init; } = 30;
-    public double ErrorCorrelation { get; init; } = 0.5;
-    public double MarginSeconds { get; init; } = 120;
-    public double AtOnceChance { get; init; } = 0.88;
-    public double ReplicaChance { get; init; } = 0.95;
-    public double UrgencyMin { get; init; } = 35;
-    public double MeanTolerance { get; init; } = 0.05;
 }

@@ -19,9 +19,7 @@ internal static class ModelCommand
     { DefaultWords = "none" };
 
     private static readonly Setting<bool> ByHand = SettingKinds.Flag(
-        "manual", "Never promote, drop or roll back this model automatically.")
-        with
-    { Alias = "by-hand" };
+        "manual", "Never promote, drop or roll back this model automatically.");
 
     public static Command Build(Func<ParseResult, CtlSession> open)
     {

@@ -36,10 +36,7 @@ internal static class RestoreCommand
         "Also restore the settings that CONFIG SET has stored in the cluster, such as maxmemory.");
 
     private static readonly Setting<bool> Merge = SettingKinds.Flag("merge",
-        "Allow a cluster that already contains keys. Keys in the backup overwrite keys of the same name.") with
-    {
-        Alias = "replace",
-    };
+        "Allow a cluster that already contains keys. Keys in the backup overwrite keys of the same name.");
 
     private static readonly Setting<bool> Verify = SettingKinds.Flag("verify",
         "Compare every value, TTL and function, and the restored users, settings and policy, after writing. Without "

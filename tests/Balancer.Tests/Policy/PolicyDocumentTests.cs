@@ -14,7 +14,7 @@ public class PolicyDocumentTests
             """);
 
         Assert.Equal((7L, BalancerMode.Reactive, 900.0), (policy.Version, policy.Mode, policy.Limits.CooldownSeconds));
-        Assert.Equal(BalancingPolicy.Default.Limits.GapFractionMax, policy.Limits.GapFractionMax);
+        Assert.Equal(BalancingPolicy.Default.Limits.SettleSeconds, policy.Limits.SettleSeconds);
         Assert.Equal(BalancingPolicy.Default.Triggers, policy.Triggers);
         Assert.Equal(3, policy.PinnedShards.Single());
         Assert.True(policy.QuietHours[0].Holds(0) && policy.QuietHours[0].Holds(1320));
@@ -69,6 +69,16 @@ public class PolicyDocumentTests
         var numbers = new[] { typeof(ObjectiveWeights), typeof(TriggerRules), typeof(MoveLimits), typeof(AgentRules) }
             .Append(typeof(ScalingRules)).Append(typeof(TrafficPrices))
             .Sum(type => type.GetProperties().Count(property => property.CanWrite && !property.PropertyType.IsEnum));
-        Assert.Equal(numbers, PolicyChecks.Numbers.Count + PolicyChecks.Retired.Count);
+        Assert.Equal(numbers, PolicyChecks.Numbers.Count);
+    }
+
+    [Fact]
+    public void Retired_fields_of_a_stored_policy_change_nothing_and_are_named()
+    {
+        const string stored = """{"format":1,"triggers":{"reserve":0.1},"limits":{"leaderFloor":0}}""";
+        Assert.Equal(PolicyDocument.Write(BalancingPolicy.Default), PolicyDocument.Write(PolicyDocument.Parse(stored)));
+        Assert.Equal(
+            ["$.triggers.reserve", "$.limits.leaderFloor"],
+            PolicyDocument.RemoveRetired(PolicyDocument.ReadObject(stored)));
     }
 }

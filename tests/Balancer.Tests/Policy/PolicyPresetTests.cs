@@ -10,7 +10,7 @@ public class PolicyPresetTests
     {
         var policy = PolicyDocument.Parse("""{"format":1,"preset":"cost","triggers":{"threshold":0.9}}""");
         Assert.Equal(
-            (0.9, 0.5, 25.0), (policy.Triggers.Threshold, policy.Triggers.ActQuantile, policy.Triggers.UrgencyMin));
+            (0.9, 0.5, 0.9), (policy.Triggers.Threshold, policy.Triggers.ActQuantile, policy.Triggers.TrustQuantile));
         Assert.Equal((3.0, 1800.0), (policy.Weights.Cost, policy.Limits.CooldownSeconds));
         Assert.Equal("cost", policy.Preset);
     }

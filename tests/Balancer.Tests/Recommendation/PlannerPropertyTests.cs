@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Text.Json.Nodes;
 using ShardStore.Tests;
 using Xunit;
 
@@ -94,23 +93,6 @@ public class PlannerPropertyTests
             Assert.True(again.Count == 0, $"{mode}, seed {seed}: {string.Join(", ", again)}");
         }
         Assert.True(cases > Cases / 8, $"only {cases} cases had a move to run");
-    }
-
-    [Theory, MemberData(nameof(Modes))]
-    public void Retired_fields_of_a_policy_change_nothing_and_are_named(BalancerMode mode)
-    {
-        for (var seed = 0; seed < Cases / 4; seed++)
-        {
-            var snapshot = RuledCluster.Draw(seed, mode);
-            var document = JsonNode.Parse(PolicyDocument.Write(snapshot.Policy))!;
-            foreach (var range in PolicyChecks.Retired)
-                document[range.Path.Split('.')[1]]![range.Path.Split('.')[2]] = double.Lerp(range.Min, range.Max, 0.7);
-            var policy = PolicyDocument.Parse(document.ToJsonString());
-
-            Assert.Equal(Print(Decide(snapshot)), Print(Decide(snapshot with { Policy = policy })));
-            Assert.Equal(PolicyChecks.Retired.Select(range => range.Path), PolicyChecks.WithoutEffect(policy));
-            Assert.Empty(PolicyChecks.WithoutEffect(snapshot.Policy));
-        }
     }
 
     private static ClusterSnapshot Running(ClusterSnapshot snapshot, IEnumerable<Recommendation> rows) => snapshot with

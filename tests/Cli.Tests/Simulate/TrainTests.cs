@@ -21,7 +21,7 @@ public class TrainTests
         var (path, policy) = (folder.At("agent.json"), folder.At("policy.json"));
         File.WriteAllText(policy, """{"format":1,"agent":{"movePriceMax":1}}""");
         var trial = await ResultAsync(
-            ["train", .. s_small, "--hidden", "early-knee", "--policy", policy, "--leave-out", "--out", path]);
+            ["train", .. s_small, "--hidden", "early-knee", "--policy", policy, "--out", path]);
         Assert.Equal(Number(trial, "true_knee"), Number(trial, "learned_knee"), tolerance: 0.03);
         Assert.True(Number(trial, "learned") < 0.75 * Number(trial.GetProperty("arms"), "own"), $"{trial}");
 

@@ -14,8 +14,8 @@ public sealed class VetoTests
     private const string Policy = """
         {
           "format": 1, "mode": "reactive", "execution": "approve",
-          "triggers": { "threshold": 0.5, "horizonMinutes": 0.5, "urgencyMin": 0, "meanTolerance": 0 },
-          "limits": { "settleSeconds": 0, "leaderFloor": 0 }
+          "triggers": { "threshold": 0.5, "horizonMinutes": 0.5 },
+          "limits": { "settleSeconds": 0 }
         }
         """;
 

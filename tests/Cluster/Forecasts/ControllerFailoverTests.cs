@@ -32,7 +32,7 @@ public sealed class ControllerFailoverTests : IDisposable
         await File.WriteAllTextAsync(history, DayCurves.Trace(Shape.Shards));
         await Ctl.RunAsync(cluster.AdminPorts[0], "series", "import", history);
         await Ctl.RunAsync(
-            cluster.AdminPorts[1], "model", "load", await OtherModelAsync(), "--note", "other", "--by-hand");
+            cluster.AdminPorts[1], "model", "load", await OtherModelAsync(), "--note", "other", "--manual");
         var loaded = await before.ModelAsync();
         Assert.Equal((0, "other", "candidate"), (loaded.Acting.Number, loaded.Beside?.Note, loaded.BesideIs));
         // Only the node that loaded the model is certain to have applied that change.

@@ -13,9 +13,6 @@ internal static class TrainCommand
         "File for the agent's state at the end of the last run. A .sha256 file is written next to it.") with
     { DefaultWords = "no file" };
 
-    private static readonly Setting<bool> LeaveOut = Flag("leave-out",
-        "Has no effect, because the agent starts every run without knowledge.");
-
     private static readonly Setting<string> Policy =
         SimulateVerb.Policy with { DefaultWords = "the default policy and each preset" };
 
@@ -36,7 +33,7 @@ internal static class TrainCommand
             SimulateVerb.Trace, SimulateVerb.Scenarios, SimulateVerb.Only, SimulateVerb.Nodes, SimulateVerb.Replicas,
             SimulateVerb.Shards, SimulateVerb.Load, SimulateVerb.PeakLoad, SimulateVerb.ShardMb, SimulateVerb.Days,
             SimulateVerb.Step, SimulateVerb.Tick, SimulateVerb.Seed, SimulateVerb.Seeds, SimulateVerb.Forecasters,
-            SimulateVerb.Model, SimulateVerb.Threads, Policy, Hidden, Out, LeaveOut, SimulateVerb.Json,
+            SimulateVerb.Model, SimulateVerb.Threads, Policy, Hidden, Out, SimulateVerb.Json,
         ]);
         command.SetAction((parsed, stop) =>
         {

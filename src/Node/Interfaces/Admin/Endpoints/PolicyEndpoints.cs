@@ -46,7 +46,8 @@ internal sealed class PolicyEndpoints(AdminContext context)
             (reading, round) =>
             {
                 var proposed = PolicyDocument.Parse(Checked(given.Document.GetRawText(), reading));
-                var view = PolicyViews.Check(reading, round, proposed);
+                var retired = PolicyDocument.RemoveRetired(PolicyDocument.ReadObject(given.Document.GetRawText()));
+                var view = PolicyViews.Check(reading, round, proposed) with { WithoutEffect = retired };
                 return AdminContext.WriteAsync(http, view, AdminJson.Default.PolicyCheckView);
             },
             body);

@@ -42,7 +42,6 @@ internal static class PolicyViews
             Version = reading.View.Policy?.Version ?? 0,
             // The round's policy has defaults and successors filled in, which are not changes to the document.
             Changes = Changes(reading.Policy, proposed),
-            WithoutEffect = [.. PolicyChecks.WithoutEffect(proposed)],
             Warnings = TopologyNames.Warnings(reading, proposed.Topology),
             Gone = [.. now.ExceptBy(next.Select(Move), Move)],
             New = [.. next.ExceptBy(now.Select(Move), Move)],
