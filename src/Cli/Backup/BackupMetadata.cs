@@ -52,26 +52,16 @@ internal sealed record BackupMetadata
     {
         using var client = new AdminClient(admin);
         var policy = await client.GetAsync("policy", AdminJson.Default.PolicyView, stop);
-        var metadata = new BackupMetadata { Users = null, Policy = policy.Document };
-        try
+        var settings = (await client.GetAsync("settings", AdminJson.Default.SettingsView, stop)).Settings;
+        return new BackupMetadata
         {
-            var users = await client.GetAsync("users", AdminJson.Default.UsersView, stop);
-            var libraries = (await client.GetAsync("functions", AdminJson.Default.FunctionsView, stop)).Libraries;
-            metadata = metadata with { Users = users.Users, Libraries = libraries };
-            var settings = (await client.GetAsync("settings", AdminJson.Default.SettingsView, stop)).Settings;
-            metadata = metadata with { Settings = settings.Count > 0 ? settings : null };
-            return metadata with { ChangeStreams = await ChangeStreamRestore.FetchAsync(client, stop) };
-        }
-        catch (AdminProblemException problem) when (IsUnsupported(problem))
-        {
-            return metadata;
-        }
+            Users = (await client.GetAsync("users", AdminJson.Default.UsersView, stop)).Users,
+            Policy = policy.Document,
+            Libraries = (await client.GetAsync("functions", AdminJson.Default.FunctionsView, stop)).Libraries,
+            Settings = settings.Count > 0 ? settings : null,
+            ChangeStreams = await ChangeStreamRestore.FetchAsync(client, stop),
+        };
     }
-
-    /// <summary>Nodes before release 1.2.0 have no route for users, those before 1.3.0 none for settings, and those
-    /// before 1.5.0 none for change streams.</summary>
-    public static bool IsUnsupported(AdminProblemException problem) =>
-        problem.Type == AdminProblem.KindPrefix + "unknown-path";
 
     /// <summary>Returns null if the backup has no such file, like those of releases before 1.2.0.</summary>
     /// <exception cref="BackupException">The file is corrupt.</exception>

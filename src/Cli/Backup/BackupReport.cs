@@ -7,7 +7,7 @@ internal sealed record BackupReport
     public required string ClusterId { get; init; }
     public required int Shards { get; init; }
 
-    /// <summary>All shards were captured at the same instant, which requires a finalized upgrade from 1.2.0.</summary>
+    /// <summary>All shards were captured at the same instant. It is always true, and stays for scripts.</summary>
     public required bool IsConsistent { get; init; }
 
     /// <summary>The number of users in the backup; null if the node could not export them.</summary>

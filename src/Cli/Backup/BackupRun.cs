@@ -34,8 +34,7 @@ internal sealed class BackupRun(BackupOptions options, WorkProgress progress)
         using var leaders = new LeaderMap(options.Admin);
         await leaders.RefreshAsync(stop);
         var work = new Work(folder, leaders, clusterId, have);
-        var consistent = await FetchConsistentAsync(work, stop);
-        var fetched = consistent ?? await FetchEverySlotAsync(work, stop);
+        var fetched = await FetchConsistentAsync(work, stop);
         var manifest = new BackupManifest
         {
             ClusterId = clusterId,
@@ -50,7 +49,7 @@ internal sealed class BackupRun(BackupOptions options, WorkProgress progress)
             Directory = options.Directory,
             ClusterId = clusterId,
             Shards = fetched.Length,
-            IsConsistent = consistent is not null,
+            IsConsistent = true,
             Users = metadata.Users?.Count,
             Kept = fetched.Count(fetch => fetch.IsKept),
             FilesDeleted = deleted,
@@ -95,9 +94,9 @@ internal sealed class BackupRun(BackupOptions options, WorkProgress progress)
         return whole;
     }
 
-    /// <summary>Returns null if the cluster cannot take a cut. A failure starts a new cut, of which only the shards
-    /// that have changed are downloaded again.</summary>
-    private async Task<ShardFetch[]?> FetchConsistentAsync(Work work, CancellationToken stop)
+    /// <summary>A failure starts a new cut, of which only the shards that have changed are downloaded again.
+    /// </summary>
+    private async Task<ShardFetch[]> FetchConsistentAsync(Work work, CancellationToken stop)
     {
         var downloaded = new ConcurrentDictionary<int, ShardFetch>();
         for (var tries = 1; ; tries++)
@@ -107,11 +106,6 @@ internal sealed class BackupRun(BackupOptions options, WorkProgress progress)
             {
                 await using (cut)
                     return await FetchCutAsync(work, cut, downloaded, stop);
-            }
-            catch (AdminProblemException problem) when (ClusterCut.IsUnsupported(problem))
-            {
-                progress.Say("each shard is captured at its own instant until the upgrade from 1.2.0 is finalized");
-                return null;
             }
             catch (AdminProblemException problem) when (!problem.IsFinal)
             {
@@ -150,21 +144,6 @@ internal sealed class BackupRun(BackupOptions options, WorkProgress progress)
         $"{what} could not be backed up in {TriesMax} attempts: {problem}; "
         + "any previous backup in the directory is unchanged");
 
-    /// <summary>Shards may be split or merged meanwhile. The result has exactly the shards of one slot map.</summary>
-    private async Task<ShardFetch[]> FetchEverySlotAsync(Work work, CancellationToken stop)
-    {
-        progress.Begin($"{work.Leaders.Shards.Count} shards", totalBytes: 0);
-        var done = new Dictionary<int, ShardFetch>();
-        using var download = new ShardDownload(work.Folder, NewPace(), progress);
-        while (work.Leaders.Shards.Where(shard => !done.ContainsKey(shard.Id)).ToArray() is [_, ..] missing)
-        {
-            var fetches = await FetchAllAsync(missing, (id, token) => FetchAsync(work, download, id, token), stop);
-            foreach (var fetch in fetches.OfType<ShardFetch>())
-                done[fetch.Stored!.Shard] = fetch;
-        }
-        return [.. work.Leaders.Shards.Select(shard => done[shard.Id])];
-    }
-
     private static async Task<T[]> FetchAllAsync<T>(
         IEnumerable<ShardView> shards, Func<int, CancellationToken, Task<T>> fetchOne, CancellationToken stop)
     {
@@ -190,37 +169,6 @@ internal sealed class BackupRun(BackupOptions options, WorkProgress progress)
         return fetches.FirstOrDefault(fetch => fetch.IsFaulted) is { } failure
             ? [await failure]
             : await Task.WhenAll(fetches);
-    }
-
-    /// <summary>Null if a split or merge has replaced the shard.</summary>
-    private async Task<ShardFetch?> FetchAsync(Work work, ShardDownload download, int shard, CancellationToken stop)
-    {
-        var problem = "";
-        for (var tries = 0; tries < TriesMax; tries++)
-        {
-            if (tries > 0)
-            {
-                await Task.Delay(Pause, stop);
-                problem = await RefreshAsync(work.Leaders, stop) ?? problem;
-            }
-            if (work.Leaders.Shards.All(view => view.Id != shard))
-                return null;
-            if (work.Leaders.LeaderOf(shard) is not { } leader)
-            {
-                problem = $"shard {shard} has no leader";
-                continue;
-            }
-            var fetch = await InTurnAsync(
-                leader.Node, () => download.TryAsync(
-                    leader, shard, work.Have.GetValueOrDefault(shard), work.ClusterId, stop), stop);
-            if (fetch.Stored is not null)
-            {
-                Tell(fetch, leader.Node, work.Leaders.Shards.Count);
-                return fetch;
-            }
-            problem = fetch.Problem;
-        }
-        throw Exhausted($"shard {shard}", problem);
     }
 
     /// <summary>Null, or why nobody could be asked just now.</summary>

@@ -26,10 +26,6 @@ internal sealed class ClusterCut(LeaderMap map) : IAsyncDisposable
     /// <summary>How long writes had to wait at most, even if the cut has failed.</summary>
     public TimeSpan Paused { get; private set; }
 
-    /// <summary>The cluster has nodes of an older release, or its upgrade has not been finalized.</summary>
-    public static bool IsUnsupported(AdminProblemException problem) =>
-        problem.Type is AdminProblem.KindPrefix + "unknown-path" or AdminProblem.KindPrefix + "refused";
-
     /// <summary>Returns the node that has each shard's snapshot.</summary>
     public async Task<Dictionary<int, (string Node, Uri Admin)>> TakeAsync(CancellationToken stop)
     {

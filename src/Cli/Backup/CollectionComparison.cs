@@ -1,4 +1,3 @@
-using System.Globalization;
 using ShardStore.Client;
 using ShardStore.Engine;
 using ShardStore.Resp;
@@ -19,9 +18,7 @@ internal sealed class CollectionComparison(StoredCollection source, RestoreTarge
     {
         foreach (var (command, reply, items) in source.Pages())
         {
-            if (source.Type == KeyType.Hash ? !await HasFieldsAsync(items)
-                : source.Type == KeyType.SortedSet ? !HaveSameScores(reply, await AskAsync(command))
-                : !AreEqual(reply, await AskAsync(command)))
+            if (source.Type == KeyType.Hash ? !await HasFieldsAsync(items) : !AreEqual(reply, await AskAsync(command)))
                 return false;
         }
         return source.Type switch
@@ -32,39 +29,10 @@ internal sealed class CollectionComparison(StoredCollection source, RestoreTarge
         };
     }
 
-    /// <summary>In a list of names and values, the value of the name <paramref name="ignored"/> may differ.</summary>
-    private static bool AreEqual(RespReply left, RespReply right, string? ignored = null)
-    {
-        var lefts = WithoutActivity(left.Items.Span);
-        var rights = WithoutActivity(right.Items.Span);
-        if (left.Kind != right.Kind || left.Integer != right.Integer || lefts.Length != rights.Length
-            || !left.Bytes.Span.SequenceEqual(right.Bytes.Span))
-            return false;
-        for (var i = 0; i < lefts.Length; i++)
-        {
-            if (!AreEqual(lefts[i], rights[i], ignored)
-                && !(i % 2 == 1 && ignored is not null && lefts[i - 1].Text == ignored))
-                return false;
-        }
-        return true;
-    }
-
-    /// <summary>Compares two replies of ZSCAN. Releases before 1.4.0 print a score with more digits.</summary>
-    private static bool HaveSameScores(RespReply left, RespReply right) =>
-        left.Items.ToArray() is [var cursor, { Items: var lefts }]
-        && right.Items.ToArray() is [var otherCursor, { Items: var rights }]
-        && AreEqual(cursor, otherCursor) && lefts.Length == rights.Length
-        && Enumerable.Range(0, lefts.Length).All(i => AreEqual(lefts.Span[i], rights.Span[i])
-            || (i % 2 == 1 && NumberIn(lefts.Span[i]) == NumberIn(rights.Span[i])));
-
-    private static double NumberIn(RespReply score) =>
-        double.TryParse(score.Bytes.Span, CultureInfo.InvariantCulture, out var number) ? number : double.NaN;
-
-    /// <summary>A dump has no room for the time at which a consumer was last active, and releases before 1.4.0 do not
-    /// report it.</summary>
-    private static ReadOnlySpan<RespReply> WithoutActivity(ReadOnlySpan<RespReply> items) =>
-        items is [_, _, _, _, var name, { Kind: RespReplyKind.Integer }, ..]
-        && name.Bytes.Span.SequenceEqual("active-time"u8) ? (RespReply[])[.. items[..4], .. items[6..]] : items;
+    private static bool AreEqual(RespReply left, RespReply right) =>
+        left.Kind == right.Kind && left.Integer == right.Integer && left.Bytes.Span.SequenceEqual(right.Bytes.Span)
+        && left.Items.Length == right.Items.Length
+        && Enumerable.Range(0, left.Items.Length).All(i => AreEqual(left.Items.Span[i], right.Items.Span[i]));
 
     /// <summary>XPENDING returns idle times instead of delivery times, so the times of a page may all differ by the
     /// same amount. An idle time of 0 is also that of a delivery which is ahead of the node's clock.</summary>
@@ -103,8 +71,7 @@ internal sealed class CollectionComparison(StoredCollection source, RestoreTarge
     private async Task<bool> HasSameGroupsAsync()
     {
         var (expected, actual) = (source.Read(source.StreamReportCommand), await AskAsync(source.StreamReportCommand));
-        if (!AreEqual(expected, actual)
-            && (!AreEqual(expected, actual, ignored: "seen-time") || StreamState.Of(source).FitsIntoDump))
+        if (!AreEqual(expected, actual))
             return false;
         foreach (var group in StreamState.Field(expected, "groups").Items.ToArray())
         {

@@ -89,10 +89,8 @@ internal sealed class MetadataRestore
             return 0;
         }
         var result = await PostUsersAsync(_metadata.Users, stop);
-        if (_options.Verify && result.Users is not null)
+        if (_options.Verify)
             MetadataComparison.RequireUsers(_metadata.Users, result);
-        else if (_options.Verify)
-            _progress.Say("the users were not verified, because that needs a node of release 1.5.0");
         _progress.Say($"restored {result.Restored} users" + (result.DefaultKept
             ? "; kept the current default user, because the one in the backup needs no password"
             : ", including the default user and its password"));
@@ -171,33 +169,18 @@ internal sealed class MetadataRestore
         if (_metadata?.Libraries is not { Count: > 0 } libraries)
             return;
         using var client = new AdminClient(_options.Admin);
-        try
-        {
-            foreach (var library in libraries)
-                await client.PostAsync("functions", new([library]), AdminJson.Default.FunctionsView, stop);
-            if (_options.Verify)
-                await LibraryComparison.RequireAsync(cluster, libraries.Select(Convert.FromBase64String), stop);
-            _progress.Say($"restored {libraries.Count} function libraries");
-        }
-        catch (AdminProblemException problem) when (BackupMetadata.IsUnsupported(problem))
-        {
-            _functionsProblem = $"{_options.Admin} runs a release before 1.2.0";
-        }
+        foreach (var library in libraries)
+            await client.PostAsync("functions", new([library]), AdminJson.Default.FunctionsView, stop);
+        if (_options.Verify)
+            await LibraryComparison.RequireAsync(cluster, libraries.Select(Convert.FromBase64String), stop);
+        _progress.Say($"restored {libraries.Count} function libraries");
     }
 
     private async Task<UsersRestoredView> PostUsersAsync(
         IReadOnlyDictionary<string, string> users, CancellationToken stop)
     {
         using var client = new AdminClient(_options.Admin);
-        try
-        {
-            var json = await client.PostAsync(
-                "users", new UsersView { Users = users }, AdminJson.Default.UsersView, stop);
-            return client.Parse(json, AdminJson.Default.UsersRestoredView);
-        }
-        catch (AdminProblemException problem) when (BackupMetadata.IsUnsupported(problem))
-        {
-            throw new BackupException($"--with-users: {_options.Admin} must run release 1.2.0 or later", problem);
-        }
+        var json = await client.PostAsync("users", new UsersView { Users = users }, AdminJson.Default.UsersView, stop);
+        return client.Parse(json, AdminJson.Default.UsersRestoredView);
     }
 }

@@ -9,7 +9,7 @@ namespace ShardStore.Cli.Backup;
 internal sealed class RestoreCheck(
     TargetDatabases target, KeyRules rules, WorkProgress progress, CancellationToken stop)
 {
-    private readonly Dictionary<(int Database, KeyType Type), KvBytes> _examples = [];
+    private readonly Dictionary<int, KvBytes> _examples = [];
 
     /// <summary>The size of the keys and values that will be restored.</summary>
     public long Bytes { get; private set; }
@@ -25,19 +25,12 @@ internal sealed class RestoreCheck(
             if (group.Start > 0)
                 group.Close();
         }
-        foreach (var (number, ((database, type), key)) in _examples.Index())
-        {
-            var probe = new TargetProbe(await target.OpenAsync((ulong)database, stop), stop);
-            await (type == KeyType.String
-                ? probe.RequireWriteAsync("SET", key, "SET", key, "", "PXAT", "0") : probe.RequireRestoreAsync(key));
-            await probe.RequireTypeAsync(type, key);
-            if (number == 0)
-                await probe.EnableBulkAsync(key, progress);
-        }
+        foreach (var (database, key) in _examples)
+            await new TargetProbe(await target.OpenAsync((ulong)database, stop), stop).RequireLoadAsync(key);
         // It is not known yet how many of the keys the cluster already has.
         if (!rules.KeepsExisting)
             await new TargetProbe(target.First, stop).RequireRoomAsync(() => Bytes);
-        return [.. _examples.Keys.Select(each => each.Database).Distinct()];
+        return [.. _examples.Keys];
     }
 
     private async Task<UnpackedShard> InspectAsync(SourceShard shard)
@@ -46,8 +39,8 @@ internal sealed class RestoreCheck(
         var unpacked = await shard.InspectAsync(found);
         lock (_examples)
         {
-            foreach (var (kind, key) in found.Examples)
-                _examples[kind] = key;
+            foreach (var (database, key) in found.Examples)
+                _examples[database] = key;
             Bytes += found.Bytes;
         }
         progress.Add(shard.Bytes);
@@ -56,9 +49,7 @@ internal sealed class RestoreCheck(
 
     private sealed class Findings(KeyRules rules, long nowMs, CancellationToken stop) : IRecordVisitor
     {
-        private (int, KeyType)? _lastKind;
-
-        public Dictionary<(int Database, KeyType Type), KvBytes> Examples { get; } = [];
+        public Dictionary<int, KvBytes> Examples { get; } = [];
 
         public long Bytes { get; private set; }
 
@@ -68,10 +59,8 @@ internal sealed class RestoreCheck(
             stop.ThrowIfCancellationRequested();
             if (space.Kind != KeySpace.User || KeyTypes.Of(sequence) == KeyType.Unfinished || !rules.Selects(key))
                 return;
-            var kind = (space.Database, KeyTypes.Of(sequence));
-            if (kind != _lastKind && !Examples.ContainsKey(kind))
-                Examples[kind] = key.ToArray();
-            _lastKind = kind;
+            if (!Examples.ContainsKey(space.Database))
+                Examples[space.Database] = key.ToArray();
             if (expireAtMs == 0 || expireAtMs > nowMs)
                 Bytes += key.Length + KeyTypes.ValueBytes(sequence, value);
         }

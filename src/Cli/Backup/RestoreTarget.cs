@@ -44,8 +44,6 @@ internal sealed class RestoreTarget : IAsyncDisposable
 
     public TargetShards Shards => _cluster.Shards;
 
-    public bool LoadsInBulk => Shards != TargetShards.Unknown;
-
     /// <summary>Other clients probably use the cluster, so their latency matters more than the speed of the load.
     /// </summary>
     public bool IsInUse { get => _cluster.IsInUse; set => _cluster.IsInUse = value; }
@@ -144,7 +142,6 @@ internal sealed class RestoreTarget : IAsyncDisposable
     public Task<RespReply[]> ExecuteOnLeadersAsync(KvBytes[] words, CancellationToken stop) =>
         _client.ExecuteOnLeadersAsync(WithoutKeys(words), stop);
 
-    /// <summary>Also enables the bulk commands, which need to know the shards.</summary>
     public async Task ReadShardsAsync(CancellationToken stop) =>
         _cluster.Shards = TargetShards.Parse(await ExecuteAnywhereAsync(["CLUSTER", "SLOTS"], stop));
 

@@ -24,7 +24,7 @@ internal sealed class ShardDownload(BackupFolder folder, RatePace pace, WorkProg
     };
 
     /// <summary>The consistent cut to download from. Without one, a leader takes a snapshot when it is asked.</summary>
-    public long? Cut { get; init; }
+    public required long Cut { get; init; }
 
     /// <param name="from">The shard's leader.</param>
     /// <param name="shard">Its number.</param>
@@ -36,7 +36,7 @@ internal sealed class ShardDownload(BackupFolder folder, RatePace pace, WorkProg
     {
         try
         {
-            var url = new Uri(from.Admin, $"/api/v1/shards/{shard}/backup{(Cut is null ? "" : $"?cut={Cut}")}");
+            var url = new Uri(from.Admin, $"/api/v1/shards/{shard}/backup?cut={Cut}");
             using var answer = await AskAsync(url, have, stop);
             if (answer.StatusCode == HttpStatusCode.NotModified && have is not null)
                 return new ShardFetch(have with { ConfirmedIndex = ConfirmedIn(answer) }) { IsKept = true };

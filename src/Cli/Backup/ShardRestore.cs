@@ -90,7 +90,7 @@ internal sealed class ShardRestore(IKeyValueStore store, RestoreTarget target, R
     /// <summary>A hash whose fields expire can only be judged field by field.</summary>
     private bool IsSingle(KeyType type, long bytes, long dueAtMs) => type == KeyType.String
         ? bytes > StoredCollection.StringPartBytes
-        : !target.LoadsInBulk || bytes > StoredCollection.OnePieceBytesMax
+        : bytes > StoredCollection.OnePieceBytesMax
             || (dueAtMs != 0 && (rules.ComparesValues || dueAtMs <= _startedMs));
 
     private BulkRecord RecordOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)

@@ -35,19 +35,6 @@ internal sealed class StreamState(int dumpBytesMax = StreamState.DumpBytesMax) :
     /// </summary>
     public bool FitsIntoDump => _bytes <= dumpBytesMax;
 
-    public static StreamState Of(StoredCollection source)
-    {
-        var state = new StreamState();
-        state.AddReport(source.Read(source.StreamReportCommand));
-        foreach (var group in state.Groups)
-        {
-            foreach (var (number, (_, entries)) in source.PendingPages(group.Name).Index())
-                group.Pending.AddRange(number == 0 ? entries : entries[1..]);
-            state._bytes += (long)ItemBytes * group.Pending.Count;
-        }
-        return state;
-    }
-
     public static RespReply Field(RespReply map, string name) =>
         map.Items.ToArray().Chunk(2).First(pair => pair[0].Text == name)[1];
 

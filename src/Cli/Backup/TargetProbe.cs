@@ -17,43 +17,26 @@ internal sealed class TargetProbe(RestoreTarget cluster, CancellationToken stop)
             throw new BackupException($"the cluster would reject {name}: {refused.Message}", refused);
     }
 
-    public Task RequireRestoreAsync(KvBytes key) =>
-        RequireWriteAsync("RESTORE", key, "RESTORE", key, "-1", "", "REPLACE");
-
-    /// <summary>Enables the bulk commands if the cluster and the user can use them. A malformed record is noticed only
-    /// after all other checks.</summary>
-    public async Task EnableBulkAsync(KvBytes key, WorkProgress progress)
+    /// <summary>A malformed record is noticed only after all other checks.</summary>
+    /// <param name="key">One of the keys that will be loaded.</param>
+    /// <param name="mayBeFull">The cluster will be emptied first, so only the permissions matter.</param>
+    public async Task RequireLoadAsync(KvBytes key, bool mayBeFull = false)
     {
         KvBytes[][] probes = [[BulkCommands.LoadName, "REPLACE", key, ""], [BulkCommands.CompareName, key, ""]];
         foreach (var probe in probes)
         {
             if (await RefusalOfAsync(key, probe, RawCommandKind.Read) is not { } refused
-                || refused.Message.Contains(RdbReader.BadFormat, StringComparison.Ordinal))
+                || refused.Message.Contains(RdbReader.BadFormat, StringComparison.Ordinal)
+                || (mayBeFull && refused.ErrorCode is not ("NOPERM" or "ERR")))
                 continue;
-            progress.Say("writing each key with its own commands, which is slow, because " + refused.ErrorCode switch
+            throw new BackupException($"the cluster would reject the keys: {refused.Message}" + refused.ErrorCode switch
             {
-                "NOPERM" => "the user lacks +admin|operate, +shardstore.load or +shardstore.compare",
-                "ERR" => "the cluster has not been upgraded to release 1.5.0 and finalized",
-                _ => $"the cluster rejects bulk loads: {refused.Message}",
-            });
-            return;
+                "NOPERM" => "; the user needs +admin|operate, +shardstore.load, +shardstore.compare and the keys",
+                "ERR" => "; it must be finalized at release 1.5.0 or later",
+                _ => "",
+            }, refused);
         }
         await cluster.ReadShardsAsync(stop);
-    }
-
-    /// <summary>Older releases lack some types, and so does a cluster whose upgrade is not finalized.</summary>
-    public async Task RequireTypeAsync(KeyType type, KvBytes key)
-    {
-        if (type is not (KeyType.Json or KeyType.BloomFilter))
-            return;
-        KvBytes[] invalid = type == KeyType.Json ? ["JSON.SET", key, "$", ""] : ["BF.LOADCHUNK", key, "", ""];
-        if (await RefusalOfAsync(key, invalid) is { ErrorCode: "ERR" } refused
-            && (refused.Message.Contains("unknown command", StringComparison.Ordinal)
-                || refused.Message.Contains("ctl upgrade finalize", StringComparison.Ordinal)))
-        {
-            throw new BackupException($"the cluster cannot store keys of the type {type.Name}, such as "
-                + $"'{RespErrorText.Show(key.Span)}': {refused.Message}", refused);
-        }
     }
 
     /// <summary>This assumes an even distribution, so it does not overestimate what a node needs.</summary>

@@ -22,7 +22,7 @@ internal sealed class ValueRestore(RestoreTarget target, RestoreTally tally, Key
             tally.OnKept(1);
         if (rules.IsDryRun)
             return;
-        if (!isWritten && rules.IsLive && _values.TakesSteps(source with { NowMs = 1 }))
+        if (!isWritten && rules.IsLive && LargeValues.TakesSteps(source))
             await StagedKey.DiscardAsync(target, source.Key, stop);
         if (isWritten ? !rules.IsLive || rules.ComparesValues : !isGone && rules.ComparesKept)
             await ReadBackAsync(source);
@@ -31,7 +31,7 @@ internal sealed class ValueRestore(RestoreTarget target, RestoreTally tally, Key
     private static bool IsGone(StoredCollection source, long nowMs) => source.IsExpired(nowMs)
         || (source.Type == KeyType.Hash && (source with { NowMs = nowMs }).Read("HLEN", source.Key).Integer == 0);
 
-    private Task<bool> TryWriteAsync(StoredCollection source) => rules.IsLive && _values.TakesSteps(source)
+    private Task<bool> TryWriteAsync(StoredCollection source) => rules.IsLive && LargeValues.TakesSteps(source)
         ? StagedKey.WriteAsync(
             target, source.Key, !rules.KeepsExisting, key => _values.WriteAsync(source, key, replaces: true), stop)
         : _values.WriteAsync(source, source.Key, replaces: !rules.KeepsExisting);

@@ -51,7 +51,5 @@ internal static class BackupCommand
         + $"({Quantity.Bytes(report.TotalBytes)} uncompressed); {report.Kept} shards kept, "
         + $"{Quantity.Bytes(report.TransferredBytes)} transferred, {report.FilesDeleted} old files deleted, "
         + $"{Quantity.Seconds(report.Seconds)}, {Quantity.Bytes(report.TransferredContentBytes / report.Seconds)}/s of "
-        + "content; " + (report.Users is { } users
-            ? $"includes {users} users and the balancing policy"
-            : "includes the balancing policy but no users, which nodes before release 1.2.0 cannot export");
+        + $"content; includes {report.Users} users and the balancing policy";
 }

@@ -28,17 +28,9 @@ internal static class UpgradeCommand
     private static async Task<int> RunAsync(CtlSession opened, bool isFinalizing, CancellationToken stop)
     {
         using var session = opened;
-        try
-        {
-            return isFinalizing
-                ? await session.ShowAsync(View, ct => session.Client.PostAsync("upgrade/finalize", ct), _ => true, stop)
-                : await session.ShowAsync(View, stop);
-        }
-        catch (AdminProblemException problem) when (problem.Type == "urn:shardstore:unknown-path")
-        {
-            throw new AdminProblemException(
-                "this node runs release 1.2.0 or older; upgrade it first, or pass an upgraded node to --admin");
-        }
+        return isFinalizing
+            ? await session.ShowAsync(View, ct => session.Client.PostAsync("upgrade/finalize", ct), _ => true, stop)
+            : await session.ShowAsync(View, stop);
     }
 
     private static void Draw(AdminClient client, string json, IAnsiConsole screen)

@@ -91,7 +91,7 @@ internal sealed record ImportRun(
     public async Task CheckAsync(IReadOnlyList<RdbFile> files, CancellationToken stop)
     {
         var (keys, obstacles) = (0L, new SortedDictionary<string, (long Count, string Example)>());
-        var (check, losses) = (new TargetCheck(Target.Cluster, Progress, stop), new SortedSet<string>());
+        var (check, losses) = (new TargetCheck(Target.Cluster, stop), new SortedSet<string>());
         ulong? database = null;
         foreach (var record in files.SelectMany(file => file.Records()))
         {

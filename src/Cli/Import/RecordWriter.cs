@@ -95,7 +95,7 @@ internal sealed class RecordWriter : IAsyncDisposable
             var (values, source) = (new LargeValues(_target, _stop), Convert(record));
             Task WriteAsAsync(KvBytes key) => values.WriteAsync(source, key, replaces: true);
             // An interruption must neither destroy an old value nor leave a part of the new one to other clients.
-            await ((exists || _target.IsInUse) && values.TakesSteps(source)
+            await ((exists || _target.IsInUse) && LargeValues.TakesSteps(source)
                 ? StagedKey.WriteAsync(_target, record.Key, replaces: true, WriteAsAsync, _stop)
                 : WriteAsAsync(record.Key));
             Interlocked.Increment(ref _written);

@@ -5,13 +5,13 @@ using ShardStore.Engine;
 namespace ShardStore.Cli.Import;
 
 /// <summary>Finds out whether the cluster would accept an import. It changes nothing.</summary>
-internal sealed class TargetCheck(RestoreTarget cluster, WorkProgress progress, CancellationToken stop)
+internal sealed class TargetCheck(RestoreTarget cluster, CancellationToken stop)
 {
     private readonly TargetProbe _probe = new(cluster, stop);
-    private readonly Dictionary<KeyType, KvBytes> _examples = [];
+    private KvBytes? _example;
 
     /// <summary>Notes a key that will be imported.</summary>
-    public void Add(RdbRecord record) => _examples.TryAdd(record.KeyType, record.Key);
+    public void Add(RdbRecord record) => _example ??= record.Key;
 
     /// <param name="records">The keys that will be imported. They are read only if the cluster has a limit.</param>
     /// <param name="libraries">The functions that will be loaded.</param>
@@ -19,12 +19,8 @@ internal sealed class TargetCheck(RestoreTarget cluster, WorkProgress progress, 
     public async Task RunAsync(
         IEnumerable<RdbRecord> records, IReadOnlyList<FunctionLibrary> libraries, bool deletesFirst)
     {
-        if (_examples.Count > 0 && !deletesFirst)
-            await _probe.RequireRestoreAsync(_examples.Values.First());
-        foreach (var (type, key) in _examples)
-            await _probe.RequireTypeAsync(type, key);
-        if (_examples.Count > 0)
-            await _probe.EnableBulkAsync(_examples.Values.First(), progress);
+        if (_example is { } key)
+            await _probe.RequireLoadAsync(key, mayBeFull: deletesFirst);
         await _probe.RequireRoomAsync(() => records.Where(record => record.ExistsAt(cluster.NowMs))
             .Sum(record => record.Key.Length + record.Size().TotalBytes));
         if (libraries.Count == 0)

@@ -64,9 +64,7 @@ internal sealed class BatchQueue(RestoreTarget target, Func<IReadOnlyList<BulkIt
     /// <summary>Starts the full batches, and waits for earlier ones as far as the limits require.</summary>
     public async ValueTask SendFullAsync()
     {
-        // Without the bulk commands, each key of a batch is a request.
-        var runningMax = !target.LoadsInBulk ? 1
-            : target.IsInUse ? Math.Max(1, target.NodeCount / target.Shards.Replicas)
+        var runningMax = target.IsInUse ? Math.Max(1, target.NodeCount / target.Shards.Replicas)
             : RunningPerNodeMax * Math.Min(target.NodeCount, target.Shards.Count);
         while (_full.TryDequeue(out var batch))
         {

@@ -44,8 +44,7 @@ internal sealed class ShardPreparation(Uri admin, WorkProgress progress)
         {
             progress.Say($"could not create more shards in advance: {failure.Message}");
         }
-        if (target.LoadsInBulk)
-            await target.ReadShardsAsync(stop);
+        await target.ReadShardsAsync(stop);
     }
 
     private async Task SplitAsync(AdminClient client, int wanted, BalancingPolicy policy, CancellationToken stop)

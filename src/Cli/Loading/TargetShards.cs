@@ -11,7 +11,7 @@ internal sealed class TargetShards
     {
     }
 
-    /// <summary>For requests with one key each, whose shards do not matter.</summary>
+    /// <summary>Treats all slots as one shard, until a request fails for that reason.</summary>
     public static TargetShards Unknown { get; } = new();
 
     public int Count { get; private init; } = 1;

@@ -11,8 +11,6 @@ namespace ShardStore.Cli.Tests.Backup;
 [Trait("Category", Categories.Slow)]
 public sealed class BulkLoadTests(RestoreNode node)
 {
-    private const string Slow = "writing each key with its own commands";
-
     private static readonly string[] s_writes =
     [
         .. Enumerable.Range(0, 3_000).Select(i => $"set s{i} {new string('v', 100)}{i} pxat 9999999999000"),
@@ -24,17 +22,14 @@ public sealed class BulkLoadTests(RestoreNode node)
     private static readonly string[] s_reads =
         ["dbsize", "get s2999", "pexpiretime s0", "hgetall h299", "hpexpiretime h7 fields 2 a b", "json.get j"];
 
-    [Theory]
-    [InlineData("+@all")]
-    [InlineData("-shardstore.load")]
-    [InlineData("-shardstore.compare")]
-    public async Task A_restore_and_an_import_give_the_same_keys_with_and_without_the_bulk_commands(string rule)
+    [Fact]
+    public async Task A_restore_and_an_import_give_the_same_keys()
     {
         using var client = await node.ConnectToEmptyAsync();
         client.Pipeline(s_writes);
         var (expected, backup, file) = (client.Pipeline(s_reads), await node.BackUpAsync(), node.NewPath());
         await RestoreNode.RunAsync("", "export", "--admin", node.Admin, "--to", file);
-        client.Pipeline("flushall", "acl setuser default " + rule);
+        client.Call("flushall");
 
         var restored = await node.RestoreAsync("", backup, "--verify");
         Assert.Equal(expected, client.Pipeline(s_reads));
@@ -42,12 +37,26 @@ public sealed class BulkLoadTests(RestoreNode node)
         var matched = await node.RestoreAsync("", backup, "--match", "*", "--verify");
         Assert.Equal("\"newer\"", client.Call("get s2"));
         client.Call("flushall");
-        var imported = await node.ImportAsync("", file, "--verify");
+        await node.ImportAsync("", file, "--verify");
 
         Assert.Equal(expected, client.Pipeline(s_reads));
         Assert.Contains("0 expired, 3342 read back", restored);
         Assert.Matches("restored 2 keys .* 2 read back, 3340 existing keys kept", matched);
-        Assert.All([restored, imported], output => Assert.Equal(rule != "+@all", output.Contains(Slow)));
+    }
+
+    [Theory]
+    [InlineData("-shardstore.load")]
+    [InlineData("-shardstore.compare")]
+    public async Task A_user_without_the_bulk_commands_is_rejected_before_the_first_write(string rule)
+    {
+        using var client = await node.ConnectToEmptyAsync();
+        client.Call("set k v");
+        var backup = await node.BackUpAsync();
+        client.Pipeline("flushall", "acl setuser default " + rule);
+
+        await node.RestoreAsync("the user needs +admin|operate, +shardstore.load, +shardstore.compare", backup);
+
+        Assert.Equal(":0", client.Call("dbsize"));
     }
 
     [Fact]
@@ -86,8 +95,8 @@ public sealed class BulkLoadTests(RestoreNode node)
         client.Pipeline(Enumerable.Range(0, 160).Select(i => $"rpush jobs {new string('v', 60_000)}"));
         var file = node.NewPath();
         await RestoreNode.RunAsync("", "export", "--admin", node.Admin, "--to", file);
-        // Without the bulk commands, the list is built with RPUSH, which then fails.
-        client.Pipeline("del jobs", "rpush jobs old", "acl setuser default -shardstore.load -rpush");
+        // The list is built under another name, and its last step fails.
+        client.Pipeline("del jobs", "rpush jobs old", "acl setuser default -rename");
 
         await node.ImportAsync("could not write the key 'jobs'", file, "--merge");
         Assert.Equal([":1", ":1"], client.Pipeline("llen jobs", "dbsize"));

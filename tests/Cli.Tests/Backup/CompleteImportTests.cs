@@ -60,17 +60,15 @@ public sealed class CompleteImportTests(RestoreNode node)
         Assert.Single(await target.FindDifferentAsync([record], server: null, CancellationToken.None));
     }
 
-    [Theory]
-    [InlineData("+@all")]
-    [InlineData("-shardstore.load")]
-    public async Task Values_that_exceed_a_request_are_imported(string rule)
+    [Fact]
+    public async Task Values_that_exceed_a_request_are_imported()
     {
         using var client = await node.ConnectToEmptyAsync();
         var (text, file) = (new string('x', 15_000), node.NewPath());
         client.Pipeline([.. LargeStream.Commands(text.Length), "setrange long 9000000 end", "pexpireat s 9999999999000",
             .. Enumerable.Range(0, 600).Select(i => $"hsetex h pxat {9999999999000 + i} fields 1 {i} {text}")]);
         await RestoreNode.RunAsync("", "export", "--admin", node.Admin, "--to", file);
-        client.Pipeline("flushall", "acl setuser default " + rule);
+        client.Call("flushall");
 
         Assert.Contains("verified 3 keys", await node.ImportAsync("", file, "--verify"));
     }
@@ -119,9 +117,9 @@ public sealed class CompleteImportTests(RestoreNode node)
     {
         using var client = await node.ConnectToEmptyAsync();
         var path = Write([.. "REDIS0011"u8, 0, 1, (byte)'k', 1, (byte)'v']);
-        client.Call("acl setuser default -restore");
-        await node.ImportAsync("would reject RESTORE", path);
-        client.Call("acl setuser default +restore");
+        client.Call("acl setuser default -shardstore.load");
+        await node.ImportAsync("would reject the keys", path);
+        client.Call("acl setuser default +shardstore.load");
         var cluster = await BackupRun.ClusterIdAsync(new Uri(node.Admin), CancellationToken.None);
         using (var state = new ImportState(path + ".state", cluster, database: null))
         using (var file = RdbFile.Open(path))

@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.RegularExpressions;
 using ShardStore.Cli.Backup;
 using ShardStore.Engine;
 using ShardStore.Storage;
@@ -28,9 +27,9 @@ public sealed class CompleteRestoreTests(RestoreNode node)
             await SampleBackup.WriteAsync(backup, source);
 
         await node.RestoreAsync("cannot use database 20", backup);
-        client.Call("acl setuser default -set");
-        await node.RestoreAsync("would reject SET", backup, "--match", "l*", "--dry-run");
-        client.Pipeline("acl setuser default +set", "config set maxmemory 2mb");
+        client.Call("acl setuser default -shardstore.load");
+        await node.RestoreAsync("would reject the keys", backup, "--match", "l*", "--dry-run");
+        client.Pipeline("acl setuser default +shardstore.load", "config set maxmemory 2mb");
         await node.RestoreAsync("needs at least 3", backup, "--match", "l*", "--merge");
         await node.RestoreAsync("contains no users", backup, "--dry-run", "--with-users");
         Assert.Equal([":0", "+OK"], client.Pipeline("dbsize", "config set maxmemory 0"));
@@ -99,10 +98,8 @@ public sealed class CompleteRestoreTests(RestoreNode node)
         await node.RestoreAsync("", backup, "--match", "*");
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Large_values_keep_every_part_and_verification_notices_each_change(bool loadsInBulk)
+    [Fact]
+    public async Task Large_values_keep_every_part_and_verification_notices_each_change()
     {
         using var client = await node.ConnectToEmptyAsync();
         foreach (var name in "dcbae")
@@ -110,20 +107,17 @@ public sealed class CompleteRestoreTests(RestoreNode node)
         client.Pipeline([.. LargeStream.Commands(entryBytes: 500), "hpexpireat h 9999999999000 fields 1 b",
             "hset small a 1 b 2", "set k 1", "pexpireat s 9999999999000", "bf.insert f capacity 300000 items a"]);
         string[] reads = ["xinfo stream s full count 0", "hkeys h", "hpexpiretime h fields 2 a b", "bf.info f"];
-        var (before, backup) = (Read(), await node.BackUpAsync());
-        client.Pipeline("flushall", $"acl setuser default {(loadsInBulk ? '+' : '-')}shardstore.load");
+        var (before, backup) = (client.Pipeline(reads), await node.BackUpAsync());
+        client.Call("flushall");
 
         await node.RestoreAsync("", backup, "--verify");
 
-        Assert.Equal(before, Read());
+        Assert.Equal(before, client.Pipeline(reads));
         Assert.StartsWith("[:600,", client.Call("xpending s g"));
         await AssertChangesAreNoticedAsync(client, backup);
         client.Call("xack s g 590-1");
         await MarkAsFinishedAsync(backup);
         await node.RestoreAsync("s was written and acknowledged", backup, "--resume", "--verify");
-
-        string[] Read() => [.. client.Pipeline(reads).Select(
-            reply => loadsInBulk ? reply : Regex.Replace(reply, @"active-time"", :-?\d+", ""))];
     }
 
     private async Task AssertChangesAreNoticedAsync(RespClient client, string backup)

@@ -23,16 +23,15 @@ public sealed class LongValueRestoreTests(RestoreNode node)
     ];
 
     [Theory]
-    [InlineData("+@all", "--verify")]
-    [InlineData("+@all", "--verify", "--match", "*")]
-    [InlineData("-shardstore.load", "--verify", "--match", "*")]
-    public async Task A_restore_rebuilds_long_values_and_keeps_a_bitmap_sparse(string rule, params string[] options)
+    [InlineData("--verify")]
+    [InlineData("--verify", "--match", "*")]
+    public async Task A_restore_rebuilds_long_values_and_keeps_a_bitmap_sparse(params string[] options)
     {
         using var client = await node.ConnectToEmptyAsync();
         client.Pipeline([.. s_writes, "setbit sparse 4294967295 1", "setbit sparse 2000000000 1"]);
         string[] reads = [.. s_reads, "strlen sparse", "bitcount sparse", "bitpos sparse 1", "getrange sparse -1 -1"];
         var (expected, backup) = (client.Pipeline(reads), await node.BackUpAsync());
-        client.Pipeline("flushall", "acl setuser default " + rule);
+        client.Call("flushall");
 
         await node.RestoreAsync("", backup, options);
 
