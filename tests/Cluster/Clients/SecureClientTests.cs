@@ -79,7 +79,7 @@ public sealed class SecureClientTests(ITestOutputHelper output)
 
     private static async Task RenewCertificatesAsync(TlsCluster cluster)
     {
-        cluster.Renew();
+        cluster.RenewNodes();
         await Waiting.UntilAsync(
             () => Enumerable.Range(0, cluster.Nodes.Count).All(node => cluster.LoadsOf(node) >= 2), Patience,
             cluster.Nodes.Errors);

@@ -63,6 +63,13 @@ internal sealed class TlsCluster : IAsyncDisposable
     public void Renew()
     {
         _folder.Issue("client", []);
+        RenewNodes();
+    }
+
+    /// <summary>A node tolerates that its certificate and key are replaced one after the other. A client that reads its
+    /// own files meanwhile does not.</summary>
+    public void RenewNodes()
+    {
         for (var node = 0; node < Nodes.Count; node++)
             _folder.Issue(NameOf(node), ["127.0.0.1"]);
     }
