@@ -9,33 +9,28 @@ using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Upgrade;
 
-/// <summary>Runs the real programs of earlier releases in one cluster with this one. CI has time only for the oldest
-/// and the newest.</summary>
+/// <summary>Runs the real programs of earlier releases beside this one. CI builds only the previous one.</summary>
 [Trait("Category", Categories.Processes)]
 public sealed class RollbackTests(ITestOutputHelper output)
 {
+    private const string Previous = "1.5.0";
     private const string Finalized = "The upgrade to 1.6.0 is finalized";
 
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(120);
 
     [LongTheory]
-    [InlineData("1.2.0", "builtin")]
-    [SoakRow("1.2.0", "dotnext")]
-    [SoakRow("1.3.0", "dotnext")]
-    [SoakRow("1.4.0", "dotnext")]
-    [InlineData("1.5.0", "dotnext")]
-    public async Task A_cluster_is_upgraded_rolled_back_upgraded_and_finalized_under_load(
-        string release, string controlPlane)
+    [InlineData("dotnext")]
+    [SoakRow("builtin")]
+    public async Task A_cluster_is_upgraded_rolled_back_upgraded_and_finalized_under_load(string controlPlane)
     {
-        var previous = await BuildAsync(release);
-        var crossesShards = release != "1.2.0";
+        var previous = await BuildAsync(Previous);
         await using var cluster = await LiveCluster.StartAsync(new ClusterShape
         {
             Nodes = 4,
             Shards = 2,
             CheckpointMb = 1,
             FirstProgram = previous,
-            HasStandalonePorts = crossesShards,
+            HasStandalonePorts = true,
             More = ["--control-plane", controlPlane],
         });
         using var api = new AdminApi(cluster.AdminPorts);
@@ -44,19 +39,18 @@ public sealed class RollbackTests(ITestOutputHelper output)
         IPEndPoint[] standalone = [.. cluster.StandalonePorts.Select(port => new IPEndPoint(IPAddress.Loopback, port))];
         transactions.Start(standalone);
         await load.AdvanceAsync();
-        var backup = release == "1.2.0" ? null : await StartBackupAsync(cluster, api);
+        var backup = await StartBackupAsync(cluster, api);
 
         await SwitchAsync(cluster, load, program: null, 0, 1);
-        (await FinalizeAsync(cluster)).AssertRefused(1, $"n3 runs release {release}", $"n4 runs release {release}");
-        if (crossesShards)
-            await transactions.ProgressAsync();
+        (await FinalizeAsync(cluster)).AssertRefused(1, $"n3 runs release {Previous}", $"n4 runs release {Previous}");
+        await transactions.ProgressAsync();
         // A split and a move compare the content hashes of replicas, which here run different releases.
         await api.ReshardAsync(new ReshardRequest("split", [1], [4096]), s_patience);
         await MoveAsync(cluster, api, shard: 2);
         await SwitchAsync(cluster, load, program: null, 2, 3);
-        Assert.Contains($"A rollback to {release} is possible", await CtlAsync(cluster, "upgrade", "status"));
+        Assert.Contains($"A rollback to {Previous} is possible", await CtlAsync(cluster, "upgrade", "status"));
         Assert.Contains("run ctl upgrade finalize", await CtlAsync(cluster, "status"));
-        Assert.EndsWith(release == "1.2.0" ? "run 'ctl upgrade finalize'" : ":0", await PublishLargeAsync(cluster));
+        Assert.Equal(":0", await PublishLargeAsync(cluster));
         await api.ReshardAsync(new ReshardRequest("split", [2], [12288]), s_patience);
         await MoveAsync(cluster, api, shard: 3);
 
@@ -73,42 +67,75 @@ public sealed class RollbackTests(ITestOutputHelper output)
         Assert.Equal(":0", await PublishLargeAsync(cluster));
 
         await cluster.KillAsync(3);
-        await AssertRefusesDirectoryAsync(cluster, release, 3);
+        await AssertRefusesDirectoryAsync(cluster, 3);
         cluster.Start(3);
         await cluster.WaitReadyAsync();
         await MoveAsync(cluster, api, shard: 5);
         await load.AdvanceAsync();
         await load.VerifyAsync();
-        if (backup is not null)
-            await VerifyBackupAsync(cluster, api, backup);
-        if (crossesShards)
-            await transactions.CheckAsync(standalone[0]);
+        await VerifyBackupAsync(cluster, api, backup);
+        await transactions.CheckAsync(standalone[0]);
         var corrupt = (await api.EventsAsync()).Where(entry => entry.Kind == EventKinds.Corruption);
         Safety.Equal("", string.Join('\n', corrupt.Select(entry => entry.Text)), "the replicas that differed");
-        new Figures(output).Write($"rollback to {release} on {controlPlane}: {load.Rounds} rounds of writes to every "
+        new Figures(output).Write($"rollback to {Previous} on {controlPlane}: {load.Rounds} rounds of writes to every "
             + $"type, and {transactions.AnsweredCount} requests across shards");
     }
 
-    [LongTheory]
-    [InlineData("1.2.0")]
-    [SoakRow("1.3.0")]
-    [SoakRow("1.4.0")]
-    [InlineData("1.5.0")]
-    public async Task A_new_cluster_is_finalized_unless_one_of_its_initial_nodes_runs_an_earlier_release(string release)
+    [LongFact]
+    public async Task A_new_cluster_is_finalized()
     {
-        var previous = await BuildAsync(release);
-        await using (var fresh = await LiveCluster.StartAsync(new ClusterShape { Nodes = 1, Replicas = 1 }))
+        await using var fresh = await LiveCluster.StartAsync(new ClusterShape { Nodes = 1, Replicas = 1 });
+        Assert.Contains(Finalized, await CtlAsync(fresh, "upgrade", "status"));
+        await fresh.StopAsync(0);
+        await AssertRefusesDirectoryAsync(fresh, 0);
+    }
+
+    /// <summary>CI has these rejections with stand-ins, in <see cref="ReleasedDataTests"/> and the tests of a node.
+    /// </summary>
+    [LongTheory]
+    [SoakRow("1.4.0")]
+    public async Task An_older_release_and_this_one_reject_each_other_and_change_nothing(string release)
+    {
+        var (older, data) = (await BuildAsync(release), new ReleasedData(release));
+        await using var cluster = await LiveCluster.StartAsync(
+            ReleasedData.Shape with { FirstProgram = older }, cluster => data.UnpackNodesAsync("dotnext", cluster));
+        using var api = new AdminApi(cluster.AdminPorts);
+
+        await cluster.StopAsync(2);
+        cluster.Start(2);
+        var (code, errors) = await cluster.WaitEndAsync(2, s_patience);
+        Assert.Equal((1, true), (code, errors.Contains("Upgrade all nodes to 1.5.0")));
+        cluster.StartProgram(2, older);
+        await cluster.WaitReadyAsync();
+        await data.CheckKeysAsync(cluster, replicas: 2);
+        await AssertCannotJoinAsync(NodeProcess.Program, "Upgrade all nodes to 1.5.0");
+
+        for (var node = 0; node < cluster.Count; node++)
+            await cluster.KillAsync(node);
+        cluster.Start(0);
+        cluster.Start(1);
+        (await cluster.ConnectAtOnceAsync(0)).Dispose();
+        (await cluster.ConnectAtOnceAsync(1)).Dispose();
+        cluster.StartProgram(2, older);
+        await Waiting.UntilAsync(
+            () => Task.FromResult(cluster.Errors().Contains("it runs a release before 1.5.0")), s_patience,
+            cluster.Errors);
+        await AssertCannotJoinAsync(older, "a new node must run release 1.6.0");
+        await cluster.KillAsync(2);
+        cluster.Start(2);
+        await cluster.WaitReadyAsync();
+        await data.CheckKeysAsync(cluster, replicas: 2);
+
+        async Task AssertCannotJoinAsync(string program, string reason)
         {
-            Assert.Contains(Finalized, await CtlAsync(fresh, "upgrade", "status"));
-            await fresh.StopAsync(0);
-            await AssertRefusesDirectoryAsync(fresh, release, 0);
+            var ports = Ports.Free(3).Select(port => $"127.0.0.1:{port}").ToArray();
+            var run = await ToolProcess.RunAsync(
+                "dotnet", program, "node", "--id", "n4", "--dir", cluster.DirOf(3), "--listen", ports[0],
+                "--peer-listen", ports[1], "--admin-listen", ports[2],
+                "--join-existing", $"127.0.0.1:{cluster.AdminPorts[0]}");
+            Assert.Contains(reason, run.Errors);
+            Assert.Equal(cluster.Count, (await api.NodesAsync()).Length);
         }
-        await using var mixed = await LiveCluster.BeginAsync(
-            new ClusterShape { Nodes = 2, Replicas = 2, Shards = 2 });
-        await mixed.KillAsync(1);
-        mixed.StartProgram(1, previous);
-        await mixed.WaitReadyAsync();
-        Assert.Contains($"n2 runs release {release}", await CtlAsync(mixed, "upgrade", "status"));
     }
 
     /// <summary>Returns the repository and the option for its key.</summary>
@@ -142,7 +169,6 @@ public sealed class RollbackTests(ITestOutputHelper output)
     private static Task<ToolResult> FinalizeAsync(LiveCluster cluster) =>
         Ctl.TryRunAsync(cluster.AdminPorts[0], "upgrade", "finalize");
 
-    /// <summary>Release 1.2.0 could not receive such a message.</summary>
     private static async Task<string> PublishLargeAsync(LiveCluster cluster)
     {
         using var client = await cluster.ConnectAsync(1);
@@ -178,16 +204,13 @@ public sealed class RollbackTests(ITestOutputHelper output)
         await CtlAsync(cluster, "migrate", $"{shard}", "--from", holders[0], "--to", spare.Name, "--watch");
     }
 
-    private static async Task AssertRefusesDirectoryAsync(LiveCluster cluster, string release, int node)
+    private static async Task AssertRefusesDirectoryAsync(LiveCluster cluster, int node)
     {
         var before = ContentsOf(cluster.DirOf(node));
-        cluster.StartProgram(node, await BuildAsync(release));
+        cluster.StartProgram(node, await BuildAsync(Previous));
         var (code, errors) = await cluster.WaitEndAsync(node, s_patience);
         Assert.Equal(1, code);
-        Assert.Contains(
-            release == "1.2.0" ? "its format is version 3, this node reads version 1 to 2"
-                : $"supports only level {Version.Parse(release).Minor + 1}",
-            errors);
+        Assert.Contains("supports only level 6", errors);
         Assert.Equal(before, ContentsOf(cluster.DirOf(node)));
     }
 
