@@ -103,6 +103,9 @@ public static class Features
     public static Feature BalancingTotals { get; } = new(
         CommandLevel.Release16, "The totals of ctl gains survive a change of the controller.");
 
+    public static Feature SlotHistory { get; } = new(
+        CommandLevel.Release16, "The load history includes ranges of slots and single hot slots.");
+
     public static Feature QuorumReads { get; } = new(
         CommandLevel.Release16, "One exchange confirms the reads of all shards, and pipelined reads run in parallel.");
 

@@ -1,3 +1,4 @@
+using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Events;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Balancing;
@@ -207,6 +208,8 @@ internal sealed class BalancingLoop(MetadataAccess cluster, ControllerSeams part
         var slots = new SlotLoadQuery(cluster.Meta, cluster.Questions);
         foreach (var range in ShardLayouts.ToMeasure(round.Snapshot))
             slots.BySlot(range, loads => parts.Balancer.Layouts.Note(range, loads));
+        if (Features.SlotHistory.IsEnabledAt(view.Level))
+            slots.Recent(rates => SlotSeries.Record(parts.Loads, rates, parts.Clock.WallMs));
     }
 
     private void OnAnswer(MetaCommand command, MetaResult result)

@@ -1,5 +1,6 @@
 using ShardStore.Balancer;
 using ShardStore.Node.ClusterState.Events;
+using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Interfaces.Admin.Overloads;
 using ShardStore.Node.Tests.Recommendations;
@@ -37,20 +38,36 @@ public sealed class OverloadTests
     }
 
     [Fact]
-    public async Task One_that_was_forecast_is_avoided_by_a_move_and_else_called_in_vain()
+    public async Task One_that_was_forecast_and_never_comes_is_a_false_alarm_even_after_a_move()
     {
         await LiveAsync(3, 0.3f);
         await CallAsync(node: 1, inMinutes: 3);
         await CallAsync(node: 2, inMinutes: 3);
-        var move = _cluster.Apply(new StartMigration(MoveKind.LeaderTransfer, 1, 1, 2, "test", 0));
-        _cluster.End(_cluster.State.Migrations.Keys.Single());
-        Assert.True(move.Ok, move.Error);
+        Transfer();
         await LiveAsync(3, 0.3f);
         Assert.Null(Tally());
         await LiveAsync(6, 0.3f);
-        Assert.Equal((1, 0, 0, 1), Counts());
-        Assert.Contains(
-            _cluster.State.Events.Values, each => each.Data is { Type: EventTypes.OverloadAvoided, Node: "n1" });
+        Assert.Equal((0, 0, 0, 2), Counts());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_totals_are_stored_once_the_upgrade_is_finalized(bool isFinalized)
+    {
+        if (isFinalized)
+            Assert.True(_cluster.Apply(new FinalizeUpgrade(CommandLevel.Current, [1, 2, 3, 4])).Ok);
+        await LiveAsync(3, 0.3f);
+        Transfer();
+        await LiveAsync(4, 0.95f);
+        await LiveAsync(8, 0.3f);
+        var totals = _recorder.Tally!.Totals!;
+        Assert.Equal((1, Nodes * 240.0), (totals.LeaderTransfers, totals.OverLimit.Measured));
+        Assert.Equal(isFinalized ? totals : null, Tally()!.Totals);
+
+        var successor = new OverloadRecorder(_cluster.SourceOf(1));
+        await LiveAsync(1, 0.3f, successor);
+        Assert.Equal(isFinalized, totals == successor.Tally!.Totals);
     }
 
     [Fact]
@@ -87,6 +104,14 @@ public sealed class OverloadTests
     }
 
     private static int Nodes => TestCluster.Nodes;
+
+    private void Transfer()
+    {
+        var move = _cluster.Apply(
+            new StartMigration(MoveKind.LeaderTransfer, 1, 1, 2, "test", 0) { PolicyVersion = 0 });
+        Assert.True(move.Ok, move.Error);
+        _cluster.End(_cluster.State.Migrations.Keys.Single());
+    }
 
     private async Task LiveAsync(int minutes, float cpuShare, OverloadRecorder? recorder = null)
     {

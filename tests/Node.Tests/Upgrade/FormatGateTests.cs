@@ -17,6 +17,8 @@ public sealed class FormatGateTests
         ["json BalancingTotals"] = Features.BalancingTotals,
         ["json OverloadCounts.Totals"] = Features.BalancingTotals,
         ["json OverloadSeconds"] = Features.BalancingTotals,
+        ["tag SeriesKind 4"] = Features.SlotHistory,
+        ["tag ControlKind 52"] = Features.SlotHistory,
         ["json ClusterRecord.PeerSecret"] = Features.PeerAuthentication,
         ["json PeerSecret"] = Features.PeerAuthentication,
         ["json SetPeerSecret"] = Features.PeerAuthentication,

@@ -217,7 +217,7 @@ public sealed class BalancerService(
     /// <summary>Keeps the history and the samples in line with the shards and members.</summary>
     private void FollowMetadata(MetaView view)
     {
-        loads.Origins = view.Reshards.Origins;
+        (loads.Map, loads.Origins) = (view.Map, view.Reshards.Origins);
         if (!view.Map.Retired.IsEmpty)
             telemetry.ForgetShards(view.Map.Retired.ContainsKey);
         foreach (var node in telemetry.Nodes().Select(known => known.Utilization.Node).Where(view.Removed.ContainsKey))

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ShardStore.Balancer;
 using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Shards.Routing;
 using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Node.Control.Balancing;
@@ -25,11 +26,16 @@ public sealed class LoadKeeper(int stepSeconds)
         set => Volatile.Write(ref field, value);
     } = ReshardState.Empty.Origins;
 
+    /// <summary>The slots of those shards and of their parents.</summary>
+    public ShardMap? Map { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>The history of a snapshot is being merged: it has a gap that nobody should forecast from.</summary>
     public bool IsCatchingUp { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>Steps of the forecasts that are kept.</summary>
     public int StepsKept => _rollups.Levels.First(level => level.WidthSeconds == StepSeconds).BucketsMax;
+
+    private InheritedShares Shares => LazyInitializer.EnsureInitialized(ref field, () => new InheritedShares(this));
 
     /// <summary>Everything the cluster said of itself within the last seconds.</summary>
     public void AddSamples(ClusterTelemetry telemetry, long nowMonotonicMs, long unixMs, long ageMsMax)
@@ -66,8 +72,12 @@ public sealed class LoadKeeper(int stepSeconds)
 
     public bool TryMerge(ReadOnlySpan<byte> batch, out string? error, bool isImport = false)
     {
+        bool isMerged;
         lock (_lock)
-            return _rollups.TryMerge(batch, out error, isImport);
+            isMerged = _rollups.TryMerge(batch, out error, isImport);
+        if (isImport || IsCatchingUp)
+            Shares.Clear();
+        return isMerged;
     }
 
     /// <summary>A node's smoothed CPU utilization in the last seconds, oldest first.</summary>
@@ -96,9 +106,9 @@ public sealed class LoadKeeper(int stepSeconds)
             return own;
         LoadSeries[] parents =
             [.. origin.Parents.Select(id => Series(key with { Id = id }, widthSeconds, bucketsMax, firstBucket))];
-        if (key.Measure.Whole == LoadMetric.StoredBytes)
-            origin = origin with { LoadShares = [(float)origin.BytesShare] };
-        var whole = InheritedLoad.Of(own, parents, origin, SeasonMs);
+        var whole = key.Measure.Whole == LoadMetric.StoredBytes
+            ? InheritedLoad.Of(own, parents, origin with { LoadShares = [(float)origin.BytesShare] }, SeasonMs)
+            : InheritedLoad.Of(own, parents, origin, SeasonMs, Shares.Of(origin, Map));
         var kept = Math.Min(bucketsMax, _rollups.Levels.First(level => level.WidthSeconds == widthSeconds).BucketsMax);
         var extra = Math.Max(0, whole.Values.Length - kept);
         return new LoadSeries(widthSeconds, whole.StartUnixMs + (extra * widthMs), whole.Values[extra..]);
@@ -120,6 +130,13 @@ public sealed class LoadKeeper(int stepSeconds)
     {
         lock (_lock)
             return [.. _rollups.Keys];
+    }
+
+    /// <inheritdoc cref="LoadRollups.HotSlots"/>
+    public IReadOnlyList<int> HotSlots()
+    {
+        lock (_lock)
+            return [.. _rollups.HotSlots];
     }
 
     public IReadOnlyList<int> WidthsSeconds() => [.. _rollups.Levels.Select(level => level.WidthSeconds)];

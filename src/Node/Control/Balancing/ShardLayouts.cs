@@ -20,6 +20,9 @@ public sealed class ShardLayouts(LoadKeeper loads)
     /// </summary>
     private const double CutShareMax = 0.6;
 
+    /// <summary>A week of five-minute steps.</summary>
+    private const int PeakSteps = 7 * 288;
+
     private readonly Lock _gate = new();
 
     /// <summary>Kept by slot and not by shard, so that children have their parent's figures at once.</summary>
@@ -28,6 +31,7 @@ public sealed class ShardLayouts(LoadKeeper loads)
     /// <summary>The history changes once in a step, and reading all of it in every round would be slow.</summary>
     private readonly Dictionary<int, float> _peaks = [];
     private long _peaksStep;
+    private (long Step, float[] Rates) _slotPeaks = (-1, []);
 
     /// <summary>The shards whose load per slot should be measured again.</summary>
     public static IEnumerable<ShardRange> ToMeasure(ClusterSnapshot snapshot)
@@ -75,6 +79,7 @@ public sealed class ShardLayouts(LoadKeeper loads)
         {
             HasFailedToSplit = view.Reshards.HasFailedSince(shard.Id, cooledMs),
             SlotLoads = SlotLoadsOf(range),
+            SlotPeaks = SlotPeaksOf(range, unixMs),
             PeakOpsPerSecond = PeakOf(shard.Id, unixMs),
             CrossedCuts = crossings.Bytes.IsEmpty ? []
                 : [.. Enumerable.Range(range.FirstSlot, SlotsOf(range)).Select(at => crossings.WasCrossed(at, unixMs))],
@@ -107,6 +112,25 @@ public sealed class ShardLayouts(LoadKeeper loads)
         var peak = history.Values.Where(float.IsFinite).DefaultIfEmpty().Max();
         lock (_gate)
             return _peaks[shard] = peak;
+    }
+
+    private ImmutableArray<float> SlotPeaksOf(ShardRange range, long unixMs)
+    {
+        var step = unixMs / (1000L * loads.StepSeconds);
+        (long Step, float[] Rates) known;
+        lock (_gate)
+            known = _slotPeaks;
+        if (known.Step != step)
+        {
+            var steps = loads.Series(SlotIds.KeyOf(0), loads.StepSeconds, PeakSteps);
+            var first = steps.StartUnixMs / (1000L * loads.StepSeconds);
+            known = (step, steps.Values.Length == 0 ? []
+                : new SlotSeries(loads, loads.StepSeconds, first, steps.Values.Length).Peaks());
+            lock (_gate)
+                _slotPeaks = known;
+        }
+        var slots = known.Rates.Length == 0 ? [] : known.Rates.AsSpan(range.FirstSlot, SlotsOf(range));
+        return slots.ContainsAnyExcept(0f) ? [.. slots] : [];
     }
 
     private ImmutableArray<float> SlotLoadsOf(ShardRange range)

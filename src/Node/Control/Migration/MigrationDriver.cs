@@ -329,6 +329,9 @@ public sealed class MigrationDriver(
         });
     }
 
+    /// <summary>What the copy has sent so far.</summary>
+    public long WireBytes => _wireBytes;
+
     private void BeginWait()
     {
         Invariant.Check(!_waiting, "a migration takes one step at a time");

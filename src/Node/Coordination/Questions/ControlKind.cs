@@ -40,6 +40,7 @@ public enum ControlKind : byte
     ReleaseClients = 40,
     ReportTenants = 41,
     HasLightClients = 45,
+    RecentSlotRates = 52,
     SubnetRates = 61,
     ReportLinks = 63,
 }

@@ -63,6 +63,8 @@ internal static class PlacementAlerts
         }
     }
 
+    private static string AwaitsApproval => "The moves are waiting for approval: see ctl recommendations.";
+
     /// <summary>Null while an initial node that holds a replica may still be starting.</summary>
     /// <param name="reading">The placement.</param>
     /// <param name="bytesOf">The size of a shard.</param>
@@ -130,8 +132,14 @@ internal static class PlacementAlerts
     {
         var (view, graceSeconds) = (reading.View, reading.Policy.Limits.RepairAfterSeconds);
         var down = view.Nodes.Where(node => reading.IsDown(node.Number)).ToArray();
+        // A repair needs no approval before it has been proposed.
+        var isEarly = down.Length > 0 && down.All(node => reading.OutageMs(node.Number) < 1000 * graceSeconds);
         if (WhyNothingStarts(reading) is { } reason)
-            return reason;
+        {
+            return isEarly && reason == AwaitsApproval
+                ? $"A repair is proposed once a node has been silent for {graceSeconds:0} s, and then needs approval."
+                : reason;
+        }
         var up = view.Nodes.Count(node => !node.Draining && !reading.IsDown(node.Number));
         if (up >= wanted && new PlacementObstacles(reading).OfMissingReplicas() is { } obstacle)
             return obstacle;
@@ -150,7 +158,7 @@ internal static class PlacementAlerts
     {
         { Mode: BalancerMode.Off } => "No move starts automatically, because the policy's mode is off.",
         _ when reading.Unregistered.Count > 0 => ClusterReading.InitialNodesAdvice,
-        { Execution: ExecutionMode.Approve } => "The moves are waiting for approval: see ctl recommendations.",
+        { Execution: ExecutionMode.Approve } => AwaitsApproval,
         { Execution: ExecutionMode.Advise } => "The policy only advises: see ctl recommendations.",
         _ => null,
     };

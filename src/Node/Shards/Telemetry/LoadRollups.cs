@@ -10,8 +10,8 @@ namespace ShardStore.Node.Shards.Telemetry;
 /// </summary>
 public sealed class LoadRollups
 {
-    /// <summary>16,384 shards with eight metrics, 1,024 nodes with fourteen and 257 tenants with four need 146,436;
-    /// damaged input stops here.</summary>
+    /// <summary>16,384 shards with eight metrics, 1,024 nodes with fourteen, 257 tenants with four and 512 series of
+    /// slots need 146,948; damaged input stops here.</summary>
     public const int SeriesMax = 147_000;
 
     /// <summary>After a pause longer than this many buckets the older ones are not published any more.</summary>
@@ -40,6 +40,9 @@ public sealed class LoadRollups
     public IReadOnlyList<RollupLevel> Levels { get; }
 
     public IEnumerable<SeriesKey> Keys => _series.Keys.Order();
+
+    /// <summary>The single slots that have a history, in no order.</summary>
+    public IEnumerable<int> HotSlots => _series.Keys.Where(IsOfOneSlot).Select(key => SlotIds.SlotOf(key.Id));
 
     public void Add(SeriesKey key, long unixMs, double value)
     {
@@ -218,6 +221,8 @@ public sealed class LoadRollups
         return double.IsNaN(sum) ? whole?.At(bucket).Value ?? double.NaN : sum;
     }
 
+    private static bool IsOfOneSlot(SeriesKey key) => key is { Kind: SeriesKind.Slots, Id: >= SlotIds.Ranges };
+
     private IEnumerable<KeyValuePair<SeriesKey, RollupRing[]>> Ordered() => _series.OrderBy(pair => pair.Key);
 
     private RollupRing? RingOf(SeriesKey key, int level) =>
@@ -228,7 +233,7 @@ public sealed class LoadRollups
     {
         if (_series.TryGetValue(key, out var rings))
             return rings;
-        if (_series.Count >= SeriesMax)
+        if (_series.Count >= SeriesMax || (IsOfOneSlot(key) && HotSlots.Count() >= SlotIds.HotKeptMax))
             return null;
         rings = [.. Levels.Select(level => new RollupRing(level.BucketsMax))];
         _series[key] = rings;
@@ -344,4 +349,10 @@ public sealed class LoadRollups
 public sealed record LoadSeries(int StepSeconds, long StartUnixMs, float[] Values)
 {
     public static LoadSeries Empty(int stepSeconds) => new(stepSeconds, 0, []);
+
+    /// <summary>The value of the step that contains a time, or NaN.</summary>
+    public float At(long unixMs) =>
+        unixMs >= StartUnixMs && (unixMs - StartUnixMs) / (StepSeconds * 1000L) is var step && step < Values.Length
+            ? Values[step]
+            : float.NaN;
 }

@@ -3,6 +3,7 @@ using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Interfaces.Admin.Contracts;
+using ShardStore.Node.Shards.Routing;
 using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Node.Interfaces.Admin.Endpoints;
@@ -20,9 +21,14 @@ internal sealed class ImportEndpoints(AdminContext context)
         var import = new LoadImport(loads, measure, reading.UnixMs);
         CheckGrid(given, loads, reading.UnixMs);
         CheckShards(given, reading);
+        CheckSlots(given, measure);
+        var first = given.StartUnixMs / (given.StepSeconds * 1000L);
         foreach (var row in given.Shards)
-            import.Add(row.Shard, given.StartUnixMs / (given.StepSeconds * 1000L), row.Values);
-        foreach (var batch in import.Batches())
+            import.Add(row.Shard, first, row.Values);
+        var slots = new LoadImport(loads, measure, reading.UnixMs) { Kind = SeriesKind.Slots };
+        foreach (var row in Features.SlotHistory.IsEnabledAt(reading.View.Level) ? given.Slots ?? [] : [])
+            slots.Add(IdOf(row), first, row.Values);
+        foreach (var batch in slots.Batches().Concat(import.Batches()))
             AdminContext.Check(await ProposeAsync(batch, http.RequestAborted));
         await context.SeenAsync(_ => import.IsSeen(), http.RequestAborted);
         var view = new SeriesImportView { Added = import.Added, Known = import.Known, TooOld = import.TooOld };
@@ -44,15 +50,17 @@ internal sealed class ImportEndpoints(AdminContext context)
             throw AdminProblem.BadSeries(
                 $"stepSeconds {given.StepSeconds}: must be {loads.StepSeconds}, the forecast step of this cluster");
         }
-        if (given.Shards is not { Count: > 0 } || given.Shards.Any(row => row?.Values is not { Count: > 0 }))
+        var counts = (given.Shards ?? []).Select(row => row?.Values?.Count ?? 0)
+            .Concat((given.Slots ?? []).Select(row => row?.Values?.Count ?? 0)).ToArray();
+        if (given.Shards is null || counts.Length == 0 || counts.Contains(0))
             throw AdminProblem.BadSeries("shards: must have one entry per shard, each with values");
-        var steps = given.Shards[0].Values.Count;
+        var steps = counts[0];
         var stepMs = given.StepSeconds * 1000L;
-        if (steps > loads.StepsKept || given.Shards.Any(row => row.Values.Count != steps))
+        if (steps > loads.StepsKept || counts.Any(count => count != steps))
         {
             throw AdminProblem.BadSeries(
-                $"values: every shard must have the same number of values, from 1 to {loads.StepsKept}; shard "
-                + $"{given.Shards[0].Shard} has {steps}");
+                $"values: every shard must have the same number of values, from 1 to {loads.StepsKept}; "
+                + $"{(given.Shards is [var row, ..] ? $"shard {row.Shard}" : "the first range")} has {steps}");
         }
         if (given.StartUnixMs < 0 || given.StartUnixMs % stepMs != 0)
             throw AdminProblem.BadSeries(
@@ -74,13 +82,40 @@ internal sealed class ImportEndpoints(AdminContext context)
                 throw AdminProblem.UnknownShard(row.Shard.ToString(), map);
             if (!seen.Add(row.Shard))
                 throw AdminProblem.BadSeries($"shards: shard {row.Shard} is listed twice");
-            var bad = row.Values.FirstOrDefault(value => value is < 0 or > LoadCode.LargestValue);
-            if (bad is not null)
+            CheckValues($"shard {row.Shard}", row.Values);
+        }
+    }
+
+    private static void CheckSlots(SeriesImport given, LoadMeasure measure)
+    {
+        var seen = new HashSet<int>();
+        foreach (var row in given.Slots ?? [])
+        {
+            var name = $"slots {row.FirstSlot}-{row.LastSlot}";
+            if (measure.Whole != LoadMetric.OpsPerSecond)
+                throw AdminProblem.BadSeries($"{name}: slots have only the metric {LoadMeasure.Ops.Name}");
+            var isRange = row.FirstSlot % SlotIds.RangeSlots == 0
+                && row.LastSlot == row.FirstSlot + SlotIds.RangeSlots - 1;
+            if (row.FirstSlot is < 0 or >= ShardMap.SlotCount || !(isRange || row.FirstSlot == row.LastSlot))
             {
-                throw AdminProblem.BadSeries(
-                    $"shard {row.Shard}: {bad} is not a valid load; a value must be null or from 0 to "
-                    + $"{LoadCode.LargestValue:0E+0}");
+                throw AdminProblem.BadSeries($"{name}: must be one slot below {ShardMap.SlotCount}, or "
+                    + $"{SlotIds.RangeSlots} slots from a multiple of that number");
             }
+            if (!seen.Add(IdOf(row)))
+                throw AdminProblem.BadSeries($"{name}: are listed twice");
+            CheckValues(name, row.Values);
+        }
+    }
+
+    private static int IdOf(SlotValues row) =>
+        row.FirstSlot == row.LastSlot ? SlotIds.OfSlot(row.FirstSlot) : row.FirstSlot / SlotIds.RangeSlots;
+
+    private static void CheckValues(string name, IReadOnlyList<double?> values)
+    {
+        if (values.FirstOrDefault(value => value is < 0 or > LoadCode.LargestValue) is { } bad)
+        {
+            throw AdminProblem.BadSeries(
+                $"{name}: {bad} is not a valid load; a value must be null or from 0 to {LoadCode.LargestValue:0E+0}");
         }
     }
 }
