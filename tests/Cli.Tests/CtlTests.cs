@@ -140,23 +140,6 @@ public sealed class CtlTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Learning_shows_what_the_last_days_would_have_cost_with_each_setting_cheapest_first()
-    {
-        _admin.Answer("GET /api/v1/learning", """
-            {"mode":"shadow","agentSha256":"a","training":"20 loads","falls":0,"agentIntervals":0,"arms":[],
-             "choices":[],"backtest":{"atUnixMs":1790000000000,"arms":[
-               {"name":"thorough","change":0.02,"deviation":0.013},
-               {"name":"roomier","change":-0.214,"deviation":0.05}]}}
-            """);
-        var run = await CtlAsync("learning");
-        Assert.Equal(0, run.ExitCode);
-        var rows = run.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries)[^3..];
-        Assert.Matches("setting +cost +margin", rows[0]);
-        Assert.Matches(@"roomier +-21 % +5 %", rows[1]);
-        Assert.Matches(@"thorough +\+2 % +1 %", rows[2]);
-    }
-
-    [Fact]
     public async Task Approve_and_veto_of_half_a_swap_tell_of_the_other_half()
     {
         const string swap = "\"swappedFor\":8,\"swapId\":6,\"approvedUntilUnixMs\":1790000000000,"

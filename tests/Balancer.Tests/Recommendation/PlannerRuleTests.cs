@@ -64,7 +64,8 @@ public class PlannerRuleTests
             RejectionReason.TargetIsSource, RejectionReason.OneShardIsTheLoad, RejectionReason.BelowFloor,
             RejectionReason.GapTooSmall, RejectionReason.BelowUrgency, RejectionReason.TargetDiskSlow,
             RejectionReason.OutsideLeaderZones, RejectionReason.OutsideReplicaRegions, RejectionReason.TooDistant,
-        ]).Where(reason => !reason.IsOfRelease12()).Except(spoken);
+            RejectionReason.NoFreeNode, RejectionReason.RetryingLater, RejectionReason.BusierThanUsual,
+        ]).Except(spoken);
         Assert.Empty(silent);
     }
 

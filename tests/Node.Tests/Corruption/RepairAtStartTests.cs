@@ -82,7 +82,8 @@ public sealed class RepairAtStartTests
     }
 
     private static Task<int> CountEventsAsync(NodeRuntime node, string kind) => OrderedNodes.ReadAsync(
-        node, meta => meta.State.Events.Values.Where(each => each.Kind == kind).DistinctBy(each => each.Data).Count());
+        node, meta => meta.State.Events.Values.Where(each => each.Kind == kind)
+            .DistinctBy(each => (each.Text, each.Data)).Count());
 
     private static Task UntilAllAsync(NodeRuntime node, Func<ReplicaGroup, bool> holds) => Waiting.UntilAsync(
         async () => (await Task.WhenAll(
