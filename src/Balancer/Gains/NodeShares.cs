@@ -16,7 +16,7 @@ public static class NodeShares
     public static Dictionary<NodeId, double> Unmoved(
         ClusterSnapshot snapshot, IEnumerable<FinishedMove> moves, long nowMs)
     {
-        var cores = Measured(snapshot);
+        var (cores, prices) = (Measured(snapshot), new Prices(snapshot));
         var ofShards = moves.Where(move => move.Succeeded && nowMs - move.EndedMs < MoveAgeMsMax)
             .OrderBy(move => move.EndedMs).Reverse().ToLookup(move => move.Shard);
         // The smoothed measurements still show the placement before the newest moves.
@@ -24,8 +24,8 @@ public static class NodeShares
         foreach (var shard in snapshot.Shards.Where(shard => ofShards.Contains(shard.Id)))
         {
             var free = ofShards[shard.Id].TakeWhile(move => move.IsOptional && cores.ContainsKey(move.From));
-            Add(cores, snapshot, free.Where(move => move.EndedMs > shownMs).Aggregate(shard, Undo), -1);
-            Add(cores, snapshot, free.Aggregate(shard, Undo), 1);
+            Add(cores, prices, free.Where(move => move.EndedMs > shownMs).Aggregate(shard, Undo), -1);
+            Add(cores, prices, free.Aggregate(shard, Undo), 1);
         }
         return Shares(snapshot, cores);
     }
@@ -33,9 +33,9 @@ public static class NodeShares
     /// <summary>If the requests of each shard were multiplied by a factor.</summary>
     public static Dictionary<NodeId, double> Scaled(ClusterSnapshot snapshot, Func<ShardLoad, double> factorOf)
     {
-        var cores = Measured(snapshot);
+        var (cores, prices) = (Measured(snapshot), new Prices(snapshot));
         foreach (var shard in snapshot.Shards)
-            Add(cores, snapshot, shard, factorOf(shard) - 1);
+            Add(cores, prices, shard, factorOf(shard) - 1);
         return Shares(snapshot, cores);
     }
 
@@ -53,9 +53,9 @@ public static class NodeShares
         .Where(node => node.State != NodeState.Down)
         .ToDictionary(node => node.Id, node => node.Utilization.Cpu * node.CapacityCores);
 
-    private static void Add(Dictionary<NodeId, double> cores, ClusterSnapshot snapshot, ShardLoad shard, double times)
+    private static void Add(Dictionary<NodeId, double> cores, Prices prices, ShardLoad shard, double times)
     {
-        var (leader, follower) = ShardCosts.CoresPerOp(shard.Demand, shard.AttributedCpuCores, snapshot.Costs);
+        var (leader, follower) = prices.Of(shard);
         foreach (var (node, _) in shard.Replicas.Where(replica => cores.ContainsKey(replica.Node)))
             cores[node] += times * shard.Demand.OpsPerSecond * (node == shard.Leader ? leader : follower);
     }
@@ -63,4 +63,36 @@ public static class NodeShares
     private static Dictionary<NodeId, double> Shares(ClusterSnapshot snapshot, Dictionary<NodeId, double> cores) =>
         snapshot.Nodes.Where(node => cores.ContainsKey(node.Id))
             .ToDictionary(node => node.Id, node => Math.Max(0, cores[node.Id]) / node.CapacityCores);
+
+    /// <summary>The cores per request. While all nodes are equally busy, the fitted costs cannot distinguish leading
+    /// from following, and drift until a leader transfer seems to change nothing. Their sum is still right. So a
+    /// follower gets at most the share that it has for plain commands, and the rest is spread over all replicas.
+    /// </summary>
+    private sealed class Prices(ClusterSnapshot snapshot)
+    {
+        private double? _factor;
+
+        public (double Leader, double Follower) Of(ShardLoad shard)
+        {
+            _factor ??= Sum(Limited) is > 0 and var limited ? Sum(Fitted) / limited : 1;
+            var (leader, follower) = Limited(shard);
+            return (_factor.Value * leader, _factor.Value * follower);
+        }
+
+        private (double Leader, double Follower) Fitted(ShardLoad shard) =>
+            ShardCosts.CoresPerOp(shard.Demand, shard.AttributedCpuCores, snapshot.Costs);
+
+        private (double Leader, double Follower) Limited(ShardLoad shard)
+        {
+            var (fitted, plain) = (Fitted(shard), ShardCosts.CoresPerOp(shard.Demand, null, CostModel.Prior));
+            var share = plain.Leader > 0 ? plain.Follower / plain.Leader : 1;
+            return (fitted.Leader, Math.Min(fitted.Follower, fitted.Leader * share));
+        }
+
+        private double Sum(Func<ShardLoad, (double Leader, double Follower)> priceOf) => snapshot.Shards.Sum(shard =>
+        {
+            var (leader, follower) = priceOf(shard);
+            return shard.Demand.OpsPerSecond * (leader + ((shard.Replicas.Length - 1) * follower));
+        });
+    }
 }

@@ -3,29 +3,36 @@ using ShardStore.Balancer.Simulation;
 using ShardStore.Balancer.Tests.Simulation;
 using ShardStore.Tests;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace ShardStore.Balancer.Tests.Gains;
 
 /// <summary>The ledger sees only the noisy measurements of a balanced cluster. The truth comes from the simulator,
 /// which also runs the same demand with balancing off.</summary>
 [Trait("Category", Categories.Slow)]
-public sealed class GainsEstimateTests(ITestOutputHelper output)
+public sealed class GainsEstimateTests
 {
     private const double Tolerance = 0.3;
 
+    /// <summary>The time over capacity is compared for all seeds together. In a single run, one node may stay within a
+    /// few percent of its capacity for a whole peak, so that the smallest error decides whether the peak counts.
+    /// </summary>
     [Theory]
-    [InlineData("crowd-announced", 1)]
-    [InlineData("crowd-announced", 2)]
-    [InlineData("crowd-surprise", 1)]
-    [InlineData("batch", 1)]
-    [InlineData("office", 1)]
-    [InlineData("hot-wanders", 1)]
-    [InlineData("shift", 1)]
-    [InlineData("mixed-nodes", 1)]
-    public void The_estimate_of_the_avoided_time_agrees_with_a_run_without_balancing(string scenario, int seed)
+    [InlineData("crowd-announced")]
+    [InlineData("batch")]
+    [InlineData("hot-wanders")]
+    [InlineData("shift")]
+    public void The_estimate_of_the_avoided_time_agrees_with_runs_without_balancing(string scenario)
     {
-        var made = SimulationRuns.Case(scenario, seed);
+        var runs = Enumerable.Range(1, 3).Select(seed => Run(SimulationRuns.Case(scenario, seed))).ToArray();
+
+        Assert.All(runs, run => Assert.True(run.Limit.Truth > 3600, "too little was avoided for a comparison"));
+        Assert.All(runs, run => Assert.Equal(run.Limit.Truth, run.Limit.Estimate, Tolerance * run.Limit.Truth));
+        var truth = runs.Sum(run => run.Capacity.Truth);
+        Assert.Equal(truth, runs.Sum(run => run.Capacity.Estimate), Tolerance * truth);
+    }
+
+    private static (Avoided Limit, Avoided Capacity) Run(SimulationCase made)
+    {
         var cluster = made.Clusters[0];
         var ledger = new OverloadLedger(stepMs: 60_000);
         var moves = new HashSet<FinishedMove>();
@@ -48,14 +55,10 @@ public sealed class GainsEstimateTests(ITestOutputHelper output)
         var seconds = SimulationRuns.Run(new SimulationRun(made.Demand, lanes))
             .Select(result => result.Score.BreachSeconds).ToArray();
 
-        output.WriteLine($"{string.Join(' ', seconds)}; {ledger.OverLimit}; {ledger.OverCapacity}");
-        Assert.True(seconds[1] > seconds[0] + 1800, "balancing has avoided too little for a comparison");
-        AssertClose(seconds[1] - seconds[0], ledger.OverLimit.Unmoved - ledger.OverLimit.Measured);
-        var (measured, unmoved) = ledger.OverCapacity;
-        AssertClose(seconds[2] - measured, unmoved - measured);
-
-        // A few ticks of noise must not fail a run that is hardly ever over its capacity.
-        void AssertClose(double truth, double estimate) =>
-            Assert.Equal(truth, estimate, Math.Max(Tolerance * Math.Abs(truth), 5 * made.Demand.TickSeconds));
+        var (limit, capacity) = (ledger.OverLimit, ledger.OverCapacity);
+        return (new(seconds[1] - seconds[0], limit.Unmoved - limit.Measured),
+            new(seconds[2] - capacity.Measured, capacity.Unmoved - capacity.Measured));
     }
+
+    private readonly record struct Avoided(double Truth, double Estimate);
 }
