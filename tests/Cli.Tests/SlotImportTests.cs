@@ -83,7 +83,7 @@ public sealed class SlotImportTests : IAsyncLifetime
         Assert.Equal((0, ""), (run.ExitCode, run.Errors));
         var series = _cluster.Loads.Series(new SeriesKey(SeriesKind.Shard, 2, LoadMetric.OpsPerSecond), 60);
         Assert.Equal(1000 * (NowS - 180), series.StartUnixMs);
-        Assert.Equal([10, float.NaN, 20], series.Values.Select(MathF.Round));
+        Assert.Equal([10, float.NaN, 20], series.Values.Select(ops => MathF.Round(ops)));
     }
 
     [Theory]

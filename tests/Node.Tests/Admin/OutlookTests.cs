@@ -34,7 +34,7 @@ public sealed class OutlookTests : IAsyncLifetime
         _cluster.Decide();
         var outlook = await OutlookAsync(_other);
         Assert.Equal("clear", outlook.State);
-        Assert.Matches(@"^No node is expected to be short of CPU: n\d is closest \(chance within 60 min: ",
+        Assert.Matches(@"^No node is expected to be short of CPU: n\d is closest \(chance within 30 min: ",
             outlook.Sentence);
         Assert.Equal(outlook, await OutlookAsync(_leader));
     }
@@ -45,7 +45,7 @@ public sealed class OutlookTests : IAsyncLifetime
         _cluster.Decide();
         _cluster.Foresee(2, cpu => cpu with { Others = [cpu with { Resource = Resource.Network, Probability = 0.4 }] });
         Assert.StartsWith(
-            "No node is expected to be short of network bandwidth: n2 is closest (chance within 60 min: 40 %)",
+            "No node is expected to be short of network bandwidth: n2 is closest (chance within 30 min: 40 %)",
             (await OutlookAsync(_leader)).Sentence);
     }
 
@@ -68,7 +68,7 @@ public sealed class OutlookTests : IAsyncLifetime
         ForeseeBreach(node: 1, inMinutes: 12);
         var outlook = await OutlookAsync(_leader);
         Assert.Equal(
-            ("expected", "n1 will probably be short of CPU in 12 min (chance within 60 min: 73 %); leadership of "
+            ("expected", "n1 will probably be short of CPU in 12 min (chance within 30 min: 73 %); leadership of "
                 + "shard 1 moves to n2 in 5 min."),
             Told(outlook));
         Assert.Equal(("n1", "cpu", 0.73), (outlook.Node, outlook.Resource, outlook.Probability));

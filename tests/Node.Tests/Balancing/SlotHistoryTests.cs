@@ -1,3 +1,4 @@
+using ShardStore.Balancer;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Balancing;
@@ -25,8 +26,9 @@ public sealed class SlotHistoryTests
             PassMinute(minute % 2 == 0 ? [Early] : [Late]);
         Assert.True(_cluster.Apply(new FinalizeUpgrade(CommandLevel.Current, [1, 2, 3, 4])).Ok);
         Assert.True(_cluster.Apply(new StartReshard(ReshardKind.Split, [1], [Late], "test")).Ok);
+        var half = new ChildMeasures(Bytes: 0, LoadShares: [0.5f]);
         for (var stage = ReshardStage.Copying; stage < ReshardStage.Retiring; stage++)
-            Assert.True(_cluster.Apply(new AdvanceReshard(1, stage, stage + 1)).Ok);
+            Assert.True(_cluster.Apply(new AdvanceReshard(1, stage, stage + 1) { Children = [half, half] }).Ok);
 
         var view = _cluster.ViewOf(1);
         var restarted = new LoadKeeper(60) { Origins = view.Reshards.Origins, Map = view.Map };
