@@ -1,4 +1,5 @@
 using ShardStore.Cluster.Tests.Recommendations;
+using ShardStore.Tests.Load;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;

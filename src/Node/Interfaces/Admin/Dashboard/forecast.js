@@ -17,7 +17,8 @@ const CAVEATS = {
 
 /** @type {Record<string, string>} */
 const NAMES = {
-  memory: 'Memory', disk: 'Stored data, as a share of what fits on the disk', diskWrites: 'Disk writes', diskReads: 'Disk reads', network: 'Network',
+  memory: 'Memory', disk: 'Stored data, as a share of what fits on the disk',
+  diskWrites: 'Disk writes', diskReads: 'Disk reads', network: 'Network',
   maxMemory: 'Maxmemory', writeShare: 'Share of writes', bytesPerRequest: 'Bytes per request',
   writtenBytesPerRequest: 'Written bytes per request', sizeBytes: 'Size',
 };
