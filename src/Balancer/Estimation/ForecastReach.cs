@@ -4,6 +4,9 @@ namespace ShardStore.Balancer;
 /// forecast.</summary>
 public static class ForecastReach
 {
+    /// <summary>Two of the planner's steps, so that a chart shows the load after an event too.</summary>
+    private const double AfterEventShare = 1 / 15.0;
+
     /// <summary>How far ahead the load is known: to the end of the shortest forecast or of the last announced event,
     /// and at most to the policy's horizon.</summary>
     public static double Seconds(IEnumerable<ShardLoad> shards, BalancingPolicy policy)
@@ -14,7 +17,7 @@ public static class ForecastReach
         {
             steps = Math.Min(steps, forecast.Steps * forecast.StepSeconds);
             foreach (var at in (forecast.Announced?.Edges ?? []).Select(edge => edge - forecast.AgeSeconds))
-                announced = at <= horizon ? Math.Max(announced, at + forecast.StepSeconds) : announced;
+                announced = at <= horizon ? Math.Max(announced, at + (AfterEventShare * horizon)) : announced;
         }
         return Math.Min(horizon, Math.Max(steps, announced));
     }

@@ -9,8 +9,8 @@ using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Cli.Ctl;
 
-/// <summary>Checks a history against the cluster as a whole, then hands it over shard by shard. Interrupted or failed in
-/// between, the same command again adds the rest.</summary>
+/// <summary>Checks a history against the cluster as a whole, then hands it over shard by shard. After a failure,
+/// the same command again adds the rest.</summary>
 internal sealed partial class SeriesImportRun(AdminClient client, LoadMeasure measure, TextWriter errors)
 {
     /// <summary>Values in a request, under half a megabyte of JSON: a node takes bodies of one.</summary>

@@ -1,7 +1,7 @@
 using ShardStore.Cluster.Tests.Recommendations;
-using ShardStore.Tests.Load;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Tests;
+using ShardStore.Tests.Load;
 using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Cluster.Tests.Dashboard;

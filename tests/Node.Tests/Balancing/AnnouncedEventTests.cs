@@ -44,7 +44,7 @@ public sealed class AnnouncedEventTests
 
     [Theory]
     [InlineData(100, 30)]
-    [InlineData(40, 44)]
+    [InlineData(40, 48)]
     public async Task Views_end_with_the_forecast_or_with_the_last_event(int inMinutes, int shownMinutes)
     {
         Announce(WholeCluster, inMinutes, factor: 2);
