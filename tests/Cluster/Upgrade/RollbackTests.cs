@@ -90,15 +90,15 @@ public sealed class RollbackTests(ITestOutputHelper output)
         await AssertRefusesDirectoryAsync(fresh, 0);
     }
 
-    /// <summary>CI has these rejections with stand-ins, in <see cref="ReleasedDataTests"/> and the tests of a node.
+    /// <summary>CI has these rejections with stand-ins, in <see cref="ReleaseArchiveTests"/> and the tests of a node.
     /// </summary>
     [LongTheory]
     [SoakRow("1.4.0")]
     public async Task An_older_release_and_this_one_reject_each_other_and_change_nothing(string release)
     {
-        var (older, data) = (await BuildAsync(release), new ReleasedData(release));
+        var (older, data) = (await BuildAsync(release), new ReleaseArchive(release));
         await using var cluster = await LiveCluster.StartAsync(
-            ReleasedData.Shape with { FirstProgram = older }, cluster => data.UnpackNodesAsync("dotnext", cluster));
+            ReleaseArchive.Shape with { FirstProgram = older }, cluster => data.UnpackNodesAsync("dotnext", cluster));
         using var api = new AdminApi(cluster.AdminPorts);
 
         await cluster.StopAsync(2);

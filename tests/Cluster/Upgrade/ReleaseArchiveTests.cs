@@ -10,7 +10,7 @@ namespace ShardStore.Cluster.Tests.Upgrade;
 /// <summary>What any release has stored opens whole. In each cluster, one node was stopped and two were killed.
 /// </summary>
 [Trait("Category", Categories.Slow)]
-public sealed class ReleasedDataTests
+public sealed class ReleaseArchiveTests
 {
     private static readonly string[] s_releases = ["1.0.0", "1.1.0", "1.2.0", "1.3.0", "1.4.0", "1.5.0"];
 
@@ -25,8 +25,8 @@ public sealed class ReleasedDataTests
     public async Task A_cluster_opens_whole_although_its_nodes_are_killed_during_the_migration(
         string release, string controlPlane)
     {
-        var data = new ReleasedData(release);
-        await using var cluster = await LiveCluster.BeginAsync(ReleasedData.Shape, async cluster =>
+        var data = new ReleaseArchive(release);
+        await using var cluster = await LiveCluster.BeginAsync(ReleaseArchive.Shape, async cluster =>
         {
             await data.UnpackNodesAsync(controlPlane, cluster);
             // This is what a kill leaves while the level of the directory is written.
@@ -59,7 +59,7 @@ public sealed class ReleasedDataTests
         await using var cluster = await LiveCluster.StartAsync(
             new ClusterShape { Nodes = 1, Replicas = 1, Shards = 2 });
         using var client = await cluster.ConnectAsync();
-        foreach (var data in s_releases.Select(release => new ReleasedData(release)))
+        foreach (var data in s_releases.Select(release => new ReleaseArchive(release)))
         {
             foreach (var backup in await data.UnpackBackupsAsync(Path.Combine(cluster.Folder, data.Release)))
             {
@@ -78,9 +78,9 @@ public sealed class ReleasedDataTests
     {
         using var oldNode = new Socket(SocketType.Stream, ProtocolType.Tcp);
         var (identity, before) = ("", Array.Empty<byte>());
-        await using var cluster = await LiveCluster.BeginAsync(ReleasedData.Shape, async cluster =>
+        await using var cluster = await LiveCluster.BeginAsync(ReleaseArchive.Shape, async cluster =>
         {
-            await new ReleasedData("1.4.0").UnpackNodesAsync("dotnext", cluster);
+            await new ReleaseArchive("1.4.0").UnpackNodesAsync("dotnext", cluster);
             before = await File.ReadAllBytesAsync(identity = Path.Combine(cluster.DirOf(0), "identity"));
             // The third node fails to start, because this stands in for it.
             oldNode.Bind(new IPEndPoint(IPAddress.Loopback, cluster.PeerPorts[2]));
@@ -104,7 +104,7 @@ public sealed class ReleasedDataTests
         }
     }
 
-    private static async Task CheckMetadataAsync(LiveCluster cluster, ReleasedData data, string controlPlane)
+    private static async Task CheckMetadataAsync(LiveCluster cluster, ReleaseArchive data, string controlPlane)
     {
         using var api = new AdminApi(cluster.AdminPorts);
         var view = await api.ClusterAsync();

@@ -4,7 +4,7 @@ using ShardStore.Tests.Nodes;
 namespace ShardStore.Cluster.Tests.Upgrade;
 
 /// <summary>An archive that the script write-release-data has made with the program of a release.</summary>
-internal sealed record ReleasedData(string Release)
+internal sealed record ReleaseArchive(string Release)
 {
     public static ClusterShape Shape { get; } = new() { Shards = 3, Replicas = 2 };
 
