@@ -29,7 +29,7 @@ public sealed class SlotImportTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("total", "800", new[] { 100, 100, 100 })]
+    [InlineData("slots 0-16383", "800", new[] { 100, 100, 100 })]
     [InlineData("slots 0-3071,slots 3072-16383", "300,130", new[] { 200, 110, 20 })]
     [InlineData("slot 2048,total", "500,1300", new[] { 100, 600, 100 })]
     public async Task Ranges_and_totals_are_divided_among_the_shards(string columns, string values, int[] firstShards)
