@@ -292,6 +292,7 @@ public sealed class NodeRuntime : IAsyncDisposable
             Core.Hosts.First.Memory.BytesMax, Core.Hosts.First.Memory.CanEvict, Options.CapacityDiskReads)
         {
             CountedBytes = Core.Hosts.First.Memory.StoredBytes,
+            IndexShare = (float)Core.Hosts.First.Stores.IndexShare,
         },
         LogEntries = () => Core.Hosts.All.Sum(host => host.EntriesApplied),
         SyncingSince = () => Committer.CommittingSinceMicros,

@@ -5,6 +5,8 @@ namespace ShardStore.Node.Hosting;
 /// <summary>Stores by their name inside one folder.</summary>
 public sealed class RootedStores(IStoreEngine engine, string root) : IStoreEngine
 {
+    public double IndexShare => engine.IndexShare;
+
     public IKeyValueStore Create(string directory) => engine.Create(PathOf(directory));
 
     public IKeyValueStore CreateLazily(string directory) => engine.CreateLazily(PathOf(directory));

@@ -27,6 +27,15 @@ public sealed class HealthStatusTests
     }
 
     [Fact]
+    public void An_index_that_is_about_to_outgrow_the_memory_has_an_alert()
+    {
+        Report(2, default, indexShare: 0.8f);
+        Assert.Empty(Alerts("indexMemory"));
+        Report(3, default, indexShare: 1.5f);
+        Assert.StartsWith("n3: the index of its keys needs 150", Assert.Single(Alerts("indexMemory")));
+    }
+
+    [Fact]
     public void A_relayed_link_has_one_alert_and_degrades_the_cluster()
     {
         Report(2, new HealthReport { RelayedCount = 1, RelayedPeer = 3 });
@@ -91,10 +100,11 @@ public sealed class HealthStatusTests
     }
 
     /// <summary>The report takes the way of a sample on the wire.</summary>
-    private void Report(int node, HealthReport health)
+    private void Report(int node, HealthReport health, float indexShare = 0)
     {
         health = health with { ControllerPosition = 1UL << 40 };
         var sample = new NodeUtilization(node, 1) { ErrorsPerSecond = 0, Entry = default(EntryWork), Health = health };
+        sample = sample with { UnservedShare = 0, Storage = new StorageUse { IndexShare = indexShare } };
         var bytes = new byte[UtilizationBlock.BlockBytesMax];
         var length = new UtilizationBlock(sample, 0, []).Encode(bytes);
         Assert.True(UtilizationBlock.TryDecode(bytes, out var block, out var consumed, out var error), error);

@@ -22,7 +22,7 @@ public class UtilizationBlockTests
 
     [Theory]
     [InlineData(null, 6, 174)]
-    [InlineData(0.5f, 7, 178)]
+    [InlineData(0.5f, 7, 182)]
     public void Only_a_block_with_an_unserved_share_uses_version_7(float? unserved, int version, int length)
     {
         var block = Sample(1);

@@ -47,7 +47,7 @@ internal static class AlertRules
             if (OfShard(reading, shard) is { } alert)
                 yield return alert;
         }
-        foreach (var alert in HealthAlerts.Of(reading))
+        foreach (var alert in HealthAlerts.Of(reading).Concat(MemoryAlerts.Of(reading)))
             yield return alert;
         foreach (var alert in SlowDiskAlerts.Of(reading).Concat(PlacementAlerts.Of(reading)))
             yield return alert;

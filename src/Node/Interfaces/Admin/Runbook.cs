@@ -108,6 +108,11 @@ internal static class Runbook
         Entry("backupGap", "The continuous backup has a gap",
             "Log entries were deleted before they could be archived. Earlier and later times can be restored.",
             "Check `ctl events` and the nodes' logs for an outage of the repository. The alert ends after an hour."),
+        Entry("indexMemory", "The index of the keys is outgrowing the memory",
+            "The hash indexes of the node's shards need nearly all of `memory-mb` or more, now or with a quarter more "
+            + "keys. They cannot be moved to disk, so the node then exceeds that setting and may run out of memory.",
+            "Raise `memory-mb` and restart the node, or add a node. An index takes up to 40 bytes per key while it "
+            + "grows."),
         Entry("slowDisk", "A disk is much slower than the others",
             "The node's log syncs have been several times slower than those of the other nodes for 10 s. The balancer "
             + "moves its leaders away, and returns them when the disk has recovered.",

@@ -9,6 +9,10 @@ public readonly record struct StorageUse(float MaxMemoryBytes, bool Evicts, floa
     /// <summary>What counts against maxmemory. The copies that a split is making do not.</summary>
     public float CountedBytes { get; init; }
 
+    /// <summary>See <see cref="Storage.IStoreEngine.IndexShare"/>. It is sent only with
+    /// <see cref="NodeUtilization.UnservedShare"/>.</summary>
+    public float IndexShare { get; init; }
+
     public float DiskReadsPerSecond { get; init; }
 
     /// <summary>The mean time of the log syncs that have ended in this second. If none has, it is the time for which

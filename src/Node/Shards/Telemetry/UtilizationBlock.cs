@@ -12,8 +12,8 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
 {
     public const byte Version = 7;
 
-    /// <summary>The newest version that 1.5.0 reads. It lacks the unserved share, which follows the health report.
-    /// </summary>
+    /// <summary>The newest version that 1.5.0 reads. It lacks the unserved share and the share of the indexes, which
+    /// follow the health report.</summary>
     private const byte VersionBeforeUnserved = 6;
 
     /// <summary>Of the byte that counts the demands.</summary>
@@ -28,6 +28,7 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
     private const int LoopsShift = 2;
 
     private const int NodeDetailBytes = 1 + (10 * sizeof(float));
+    private const int SharesBytes = 2 * sizeof(float);
     private const int HealthBytes = 1 + sizeof(uint) + sizeof(ulong) + (3 * sizeof(ushort)) + sizeof(float);
 
     public const int NodePartBytes = 68 + NodeDetailBytes + HealthBytes;
@@ -37,7 +38,7 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
     /// cref="DemandDeltas"/>).</summary>
     public const int DemandsMax = 63;
 
-    public const int BlockBytesMax = NodePartBytes + sizeof(float) + (DemandsMax * DemandBytes);
+    public const int BlockBytesMax = NodePartBytes + SharesBytes + (DemandsMax * DemandBytes);
 
     /// <summary>Memory and size are sent in KiB: 32 bits hold 4 TiB.</summary>
     private const int KiB = 1024;
@@ -76,7 +77,10 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
         EncodeHealth(ref writer, Node.Health.GetValueOrDefault());
         writer.Single(Node.DiskBytes);
         if (EncodedVersion > VersionBeforeUnserved)
+        {
             writer.Single(Node.UnservedShare.GetValueOrDefault());
+            writer.Single(Node.Storage.IndexShare);
+        }
         foreach (var demand in Demands)
             EncodeDemand(ref writer, demand);
         return writer.Written;
@@ -105,7 +109,10 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
         };
         node = DecodeDetails(ref reader, node) with { Health = DecodeHealth(ref reader), DiskBytes = reader.Single() };
         if (bytes[0] > VersionBeforeUnserved)
-            node = node with { UnservedShare = reader.Single() };
+        {
+            var (unserved, index) = (reader.Single(), reader.Single());
+            node = node with { UnservedShare = unserved, Storage = node.Storage with { IndexShare = index } };
+        }
         for (var i = 0; i < demands.Length; i++)
             demands[i] = DecodeDemand(ref reader);
         if (reader.HasBadNumber)
@@ -129,7 +136,7 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
     }
 
     private static int BytesOf(byte version, int demands) =>
-        NodePartBytes + (version > VersionBeforeUnserved ? sizeof(float) : 0) + (demands * DemandBytes);
+        NodePartBytes + (version > VersionBeforeUnserved ? SharesBytes : 0) + (demands * DemandBytes);
 
     private static int DemandsIn(ReadOnlySpan<byte> bytes) => bytes[1] & ~(DiskLowFlag | DamagedFlag);
 
