@@ -88,24 +88,30 @@ public sealed class BalancerService(
     public ControllerRound Decide(MetaView view, long nowMonotonicMs, long unixMs)
     {
         var views = Read(view);
+        models.Pause?.Invoke();
         var known = models.Forecast(views, Steps);
         var round = _early.Complete(
             known, [.. view.Map.Shards.Select(shard => shard.Id)], _policy.UsageOf, Steps, unixMs);
         var tenants = _tenantRound = _tenants.Plan(view, _policy, views, models.Acting, unixMs);
         round = tenants.Corrections.OfShards(round, tenants.Shards);
         _entries.Update(view, models.Acting, Steps, _policy.ClusterUsage);
+        models.Pause?.Invoke();
         _levels.Update(views);
+        models.Pause?.Invoke();
         var policy = _learning.Tune(view, _policy.Policy);
         var snapshot = _demand.Refine(Measure(view, round, policy, nowMonotonicMs, unixMs), nowMonotonicMs);
+        models.Pause?.Invoke();
         _learning.Learn(view, snapshot, unixMs);
         snapshot = UnservedDemand.Add(Layouts.Complete(snapshot, view, unixMs));
-        var decision = Planner.Decide(snapshot, unixMs, seed: (ulong)view.Map.Epoch);
+        models.Pause?.Invoke();
+        var decision = Planner.Decide(snapshot, unixMs, seed: (ulong)view.Map.Epoch, models.Pause);
         var latest = new ControllerRound(unixMs, snapshot, decision, round)
         {
             Models = models.Report,
             Tenants = tenants.Outlooks,
             Records = _recorder.Observe(snapshot, decision.Outlooks, unixMs),
         };
+        models.Pause?.Invoke();
         latest = latest with
         {
             Scaling = _scaling.Plan(
