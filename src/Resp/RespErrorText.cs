@@ -26,7 +26,6 @@ public static class RespErrorText
     public const string DiscardWithoutMulti = "ERR DISCARD without MULTI";
     public const string NestedMulti = "ERR MULTI calls can not be nested";
     public const string WatchInsideMulti = "ERR WATCH inside MULTI is not allowed";
-    public const string SelectRefused = "ERR SELECT is not allowed in cluster mode";
     public const string DbIndexOutOfRange = "ERR DB index is out of range";
     public const string NoProtocol = "NOPROTO unsupported protocol version";
     public const string NotAProtocol = "ERR Protocol version is not an integer or out of range";

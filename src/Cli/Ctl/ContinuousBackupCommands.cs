@@ -72,7 +72,11 @@ internal static class ContinuousBackupCommands
             var request = RequestOf(new SettingValues(options.Given(parsed), _ => null, file: null));
             using var session = open(parsed);
             using var client = new AdminClient(session.Client.Root, s_startTimeout);
-            request = Complete(request, Parse(client, await client.GetAsync(Route, stop)));
+            if (request.Location is null && Parse(client, await client.GetAsync(Route, stop)).Location is null)
+            {
+                throw new UsageException(
+                    "--to is missing; no backup is running, so specify a directory or s3://BUCKET/PREFIX");
+            }
             await client.PutAsync(Route, request, AdminJson.Default.ContinuousBackupRequest, stop);
             if ((await CatchUpAsync(client, StartWaitMs, stop)).View is { HasDiverged: true } diverged)
                 throw new BackupException(diverged.Problem!);
@@ -92,19 +96,6 @@ internal static class ContinuousBackupCommands
         {
             IsEncrypted = values.Get(NoEncryption) ? false : null,
             IsConfirmed = values.Get(ConfirmChange) ? true : null,
-        };
-    }
-
-    /// <summary>A node of release 1.3.0 would reset what is left out, and does not show the path of its key.</summary>
-    private static ContinuousBackupRequest Complete(ContinuousBackupRequest request, ContinuousBackupView running)
-    {
-        if (running is { IsEncrypted: true, KeyFile: null } && request is { KeyFile: null, IsEncrypted: null })
-            throw new UsageException("--key-file is missing; a node of release 1.3.0 would end the encryption");
-        return request with
-        {
-            Location = request.Location ?? running.Location ?? throw new UsageException(
-                "--to is missing; no backup is running, so specify a directory or s3://BUCKET/PREFIX"),
-            RetentionSeconds = request.RetentionSeconds ?? (int?)running.RetentionSeconds,
         };
     }
 

@@ -11,7 +11,6 @@ public sealed class LogCounters
     private long _bytes;
     private long _bytesCopied;
     private long _diskReads;
-    private int _syncMicrosLast;
 
     public long Commits => Volatile.Read(ref _commits);
     public long Syncs => Volatile.Read(ref _syncs);
@@ -24,8 +23,6 @@ public sealed class LogCounters
 
     /// <summary>Entries read from disk because they were no longer cached.</summary>
     public long DiskReads => Volatile.Read(ref _diskReads);
-
-    public int SyncMicrosLast => Volatile.Read(ref _syncMicrosLast);
 
     /// <summary>Of the last 512 syncs; 0 before the first. <paramref name="quantile"/> is in 0..1.</summary>
     public int SyncMicros(double quantile)
@@ -43,7 +40,6 @@ public sealed class LogCounters
     {
         var micros = (int)Math.Min(int.MaxValue, sync.TotalMicroseconds);
         _syncMicros[_syncs % SamplesKept] = micros;
-        Volatile.Write(ref _syncMicrosLast, micros);
         Volatile.Write(ref _bytes, _bytes + bytes);
         Volatile.Write(ref _bytesCopied, _bytesCopied + bytesCopied);
         Volatile.Write(ref _commits, _commits + 1);

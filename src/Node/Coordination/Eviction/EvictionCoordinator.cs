@@ -9,7 +9,7 @@ namespace ShardStore.Node.Coordination.Eviction;
 /// <summary>Keeps a node within maxmemory. Most of its data belongs to shards that other nodes lead, so a full node
 /// announces a pressure: the share of each of its shards that the leader should examine per tick. The leaders announce
 /// how cold the examined keys were. All of them therefore evict above the same threshold, and a shard with only hot
-/// keys loses none. Thread-safe. <code>pressure:ppm pendingBytes (coldness count)*</code></summary>
+/// keys loses none. Thread-safe. <code>pressure:ppm 0 (coldness count)*</code></summary>
 public sealed class EvictionCoordinator
 {
     private const int Million = 1_000_000;
@@ -30,9 +30,6 @@ public sealed class EvictionCoordinator
     private EvictionPolicy? _policy;
     private long _nowMicros;
     private long _ratedMicros;
-
-    // The pages of evicted collections. Only nodes of release 1.2.0 need this, because they count such pages as data.
-    private long _unsentPendingBytes;
 
     public EvictionCoordinator(ReplicaHosts hosts, IClusterView cluster, PeerMessenger messenger)
     {
@@ -86,13 +83,12 @@ public sealed class EvictionCoordinator
         }
     }
 
-    internal void Report(List<int> ratings, long pendingBytes)
+    internal void Report(List<int> ratings)
     {
         lock (_gate)
         {
             foreach (var coldness in ratings)
                 _unsentRatings[coldness] = _unsentRatings.GetValueOrDefault(coldness) + 1;
-            _unsentPendingBytes += pendingBytes;
         }
     }
 
@@ -104,14 +100,13 @@ public sealed class EvictionCoordinator
                 return false;
             message.Reset();
             message.WriteNumber((long)Math.Ceiling(pressure * Million));
-            message.WriteNumber(_unsentPendingBytes);
+            message.WriteNumber(0);
             foreach (var (coldness, count) in _unsentRatings)
             {
                 message.WriteNumber(coldness);
                 message.WriteNumber(count);
             }
             _unsentRatings.Clear();
-            _unsentPendingBytes = 0;
             return true;
         }
     }

@@ -26,7 +26,6 @@ internal sealed class ShardSweep(ReplicaHost host, ReplicaGroup group, EvictionC
     private (ulong Version, long Ms) _now;
     private double _creditBytes;
     private double _proposedKeyBytes;
-    private long _pendingBytes;
     private int _records;
 
     public bool IsGone => false;
@@ -73,13 +72,26 @@ internal sealed class ShardSweep(ReplicaHost host, ReplicaGroup group, EvictionC
     }
 
     public void Visit(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
-    {
-        if (Examine(space, key, value.Length, expireAtMs, sequence))
-            _pendingBytes += KeyTypes.ValueBytes(sequence, value) - value.Length;
-    }
+        => VisitKey(space, key, value.Length, expireAtMs, sequence);
 
-    public void VisitKey(KeySpace space, ReadOnlySpan<byte> key, int valueBytes, long expireAtMs, ulong sequence) =>
-        Examine(space, key, valueBytes, expireAtMs, sequence);
+    public void VisitKey(KeySpace space, ReadOnlySpan<byte> key, int valueBytes, long expireAtMs, ulong sequence)
+    {
+        _records++;
+        var (policy, version) = (host.Memory.Policy, RecordTag.VersionOf(sequence));
+        var isKey = space.Kind == KeySpace.User;
+        // Keys that cannot be evicted use no credit, or eviction would be slow when they are the majority.
+        if (isKey && (policy.Order == EvictionOrder.None || (policy.IsVolatile && expireAtMs == 0)))
+            return;
+        _creditBytes -= key.Length + valueBytes;
+        if (!isKey || group.Shard!.Commands.Outboxes.Destinations.Contains(space.Database, key))
+            return;
+        var use = coordinator.Accesses.Find(space.Database, key);
+        _ratings.Add(ColdnessScale.Rate(policy.Order, use, (long)(_now.Version - version), expireAtMs - _now.Ms));
+        if (_ratings[^1] + _random.NextDouble() < coordinator.Threshold || _request?.PayloadBytes > EntryBytesMax)
+            return;
+        (_request ??= NewRequest()).Arguments.Add(key);
+        _request.Arguments.Add(new KeyVersion(space.Database, version).Argument);
+    }
 
     public void OnCompleted(ClientRequest request, int replyBytes)
     {
@@ -106,7 +118,7 @@ internal sealed class ShardSweep(ReplicaHost host, ReplicaGroup group, EvictionC
     /// <summary>May run in the background.</summary>
     private void Scan()
     {
-        (_request, _records, _pendingBytes) = (null, 0, 0);
+        (_request, _records) = (null, 0);
         _ratings.Clear();
         do
         {
@@ -114,27 +126,6 @@ internal sealed class ShardSweep(ReplicaHost host, ReplicaGroup group, EvictionC
             _hand.Cursor = Store.ScanKeys(_hand.Cursor, records, this);
         }
         while (_hand.Cursor != default && _creditBytes > 0 && ++_records < RecordsPerStepMax);
-    }
-
-    /// <summary>Returns true if the record is a key to evict.</summary>
-    private bool Examine(KeySpace space, ReadOnlySpan<byte> key, int valueBytes, long expireAtMs, ulong sequence)
-    {
-        _records++;
-        var (policy, version) = (host.Memory.Policy, RecordTag.VersionOf(sequence));
-        var isKey = space.Kind == KeySpace.User;
-        // Keys that cannot be evicted use no credit, or eviction would be slow when they are the majority.
-        if (isKey && (policy.Order == EvictionOrder.None || (policy.IsVolatile && expireAtMs == 0)))
-            return false;
-        _creditBytes -= key.Length + valueBytes;
-        if (!isKey || group.Shard!.Commands.Outboxes.Destinations.Contains(space.Database, key))
-            return false;
-        var use = coordinator.Accesses.Find(space.Database, key);
-        _ratings.Add(ColdnessScale.Rate(policy.Order, use, (long)(_now.Version - version), expireAtMs - _now.Ms));
-        if (_ratings[^1] + _random.NextDouble() < coordinator.Threshold || _request?.PayloadBytes > EntryBytesMax)
-            return false;
-        (_request ??= NewRequest()).Arguments.Add(key);
-        _request.Arguments.Add(new KeyVersion(space.Database, version).Argument);
-        return true;
     }
 
     private ClientRequest NewRequest()
@@ -154,7 +145,7 @@ internal sealed class ShardSweep(ReplicaHost host, ReplicaGroup group, EvictionC
             host.Damage.Report(group, corruption);
         else if (failure is not null)
             ExceptionDispatchInfo.Throw(failure);
-        coordinator.Report(_ratings, _pendingBytes);
+        coordinator.Report(_ratings);
         if (failure is not null || _request is null || !CanPropose)
             return;
         var (batch, payload) = (new ClientBatch(host.Clock), new ArrayBufferWriter<byte>(_request.PayloadBytes));

@@ -41,8 +41,6 @@ public sealed class TenantDirectory
     public Tenant OfDatabase(int database) =>
         ((uint)database < _byDatabase.Length ? _byDatabase[database] : null) ?? Default;
 
-    public Tenant OfId(int id) => Find(id) ?? Default;
-
     public Tenant? Find(int id) => _byId.TryGetValue(id, out var tenant) ? tenant : null;
 }
 

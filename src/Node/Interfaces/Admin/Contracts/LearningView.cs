@@ -28,9 +28,6 @@ public sealed record LearningView
     /// <summary>Empty. Before 1.2.0, the settings that had been applied.</summary>
     public required IReadOnlyList<LearningArmView> Arms { get; init; }
 
-    /// <summary>Only nodes before 1.2.0 report this.</summary>
-    public LearningBacktestView? Backtest { get; init; }
-
     /// <summary>The newest choices, the newest last.</summary>
     public required IReadOnlyList<LearningChoiceView> Choices { get; init; }
 
@@ -68,16 +65,6 @@ public sealed record LearningEvidenceView(double Cpu, double Seconds, double Deg
 /// <param name="Expected">What the agent expected on average.</param>
 /// <param name="Seen">What came.</param>
 public sealed record LearningArmView(string Name, double Intervals, double Expected, double? Seen);
-
-/// <summary>The cluster's last days, lived through again with each setting.</summary>
-/// <param name="AtUnixMs">When those days ended.</param>
-/// <param name="Arms">All but the policy's own values, which they are compared with.</param>
-public sealed record LearningBacktestView(long AtUnixMs, IReadOnlyList<LearningBacktestArmView> Arms);
-
-/// <param name="Name">Of the setting.</param>
-/// <param name="Change">Of cost against the policy's own values; −0.1: a tenth less.</param>
-/// <param name="Deviation">By which that may be wrong.</param>
-public sealed record LearningBacktestArmView(string Name, double Change, double Deviation);
 
 /// <summary>A choice for a quarter of an hour.</summary>
 /// <param name="AtUnixMs">When it was made.</param>

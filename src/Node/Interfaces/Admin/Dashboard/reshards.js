@@ -1,5 +1,5 @@
 // Splits and merges of shards: their list, and their marks on the heat map.
-import { readOr } from './api.js';
+import { read } from './api.js';
 import { element, show, table } from './elements.js';
 import { bytes, moment, span, words } from './format.js';
 
@@ -11,7 +11,6 @@ import { bytes, moment, span, words } from './format.js';
 /** @typedef {{ reshards: Reshard[], proposals: Proposal[], splits?: string }} Reshards */
 /** @typedef {{ kind: string, unixMs: number, isDone: boolean, slots: Slots[], text: string }} Mark */
 
-const NOT_FOUND = 404;
 const ENDED_MAX = 8;
 const COLUMNS = [['Change', 'name'], ['State'], ['Start'], ['Took', 'number'], ['Copied', 'number'],
   ['Reason', 'words']];
@@ -24,11 +23,8 @@ const MODES = {
   off: 'Automatic splits are turned off.',
 };
 
-/** A node of an older release has neither splits nor merges.
- * @returns {Promise<Reshards>} */
-export async function readReshards() {
-  return await readOr('reshards', NOT_FOUND) ?? { reshards: [], proposals: [] };
-}
+/** @returns {Promise<Reshards>} */
+export const readReshards = () => read('reshards');
 
 /** @param {Reshards} state
  * @param {number} nowMs */

@@ -27,8 +27,7 @@ export async function readShards(nodes, ids) {
   /** @type {Api.ShardView[]} */
   const shards = await read(ids ? `shards?shards=${ids}` : 'shards');
   const down = namesDown(nodes);
-  // A controller of an older release ignores the parameter.
-  return shards.filter(shard => ids?.includes(shard.id) ?? true).map(shard => currentShard(shard, down));
+  return shards.map(shard => currentShard(shard, down));
 }
 
 /** @param {string} title
