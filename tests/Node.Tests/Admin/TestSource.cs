@@ -144,7 +144,8 @@ internal sealed class TestSource(TestCluster cluster, int node) : IAdminSource
     public Task<BackupAnswer> OpenBackupAsync(int shard, KnownContent known, CancellationToken cancellation) =>
         AnswerAsync(Backups(shard, known));
 
-    public Task<CutProgress> AdvanceCutAsync(long cut, CutStage stage) => AnswerAsync(new CutProgress(true, [1, 2]));
+    public Task<CutProgress> AdvanceCutAsync(long cut, CutStage stage) => AnswerAsync(new CutProgress(
+        true, [.. cluster.State.Shards.Values.Where(shard => shard.LeaderNode == node).Select(shard => shard.Id)]));
 
     public Task<BackupAnswer> TakeFromCutAsync(long cut, int shard, KnownContent known) =>
         AnswerAsync(Backups(shard, known));

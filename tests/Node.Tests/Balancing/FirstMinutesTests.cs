@@ -179,8 +179,9 @@ public class FirstMinutesTests
         public ControllerRound Decide() =>
             _balancer.Decide(_cluster.ViewOf(1), _cluster.MonotonicMicros / 1000, _cluster.WallMs);
 
-        public bool Moves(ControllerRound round) =>
-            _balancer.Due(_cluster.ViewOf(1), round).OfType<StartMigration>().Any();
+        /// <summary>The first node leads more than its share, so there are always moves for evenness.</summary>
+        public bool Moves(ControllerRound round) => _balancer.Due(_cluster.ViewOf(1), round).OfType<StartMigration>()
+            .Any(start => !start.Recommended!.Cause.IsForEvenness());
 
         /// <summary>A second in which the first node is that full; the others are at a fifth.</summary>
         public void Live(double share)
