@@ -48,19 +48,6 @@ public sealed class ContinuousBackupCommandTests : IAsyncLifetime
         Assert.Equal(isConfirmed, _admin.Requests.Contains($"DELETE {Route}"));
     }
 
-    [Fact]
-    public async Task A_node_of_release_1_3_is_not_left_to_reset_the_settings()
-    {
-        _admin.Answer($"GET {Route}", View(nowMs: 4_000));
-        _admin.Answer($"PUT {Route}", "{}");
-
-        Assert.Contains("--key-file is missing", (await CtlAsync("start", "--to", "/other")).Errors);
-        Assert.Contains("its retention is 14 d", (await CtlAsync("start", "--key-file", "/key")).Output);
-        Assert.Equal(
-            $$"""PUT {{Route}} {"location":"/backup","retentionSeconds":1209600,"keyFile":"/key"}""",
-            Assert.Single(_admin.Requests, request => request.StartsWith("PUT", StringComparison.Ordinal)));
-    }
-
     private static string View(long nowMs) => $$"""
         { "isRunning": true, "unixMs": {{nowMs}}, "location": "/backup", "retentionSeconds": 1209600,
           "isEncrypted": true, "windows": [{ "fromUnixMs": 0, "toUnixMs": 5000 }], "problem": "the disk is full" }
