@@ -34,6 +34,13 @@ public sealed class RegressionSeedTests
     }
 
     [Fact]
+    public void One_of_two_voters_that_has_the_longer_log_but_no_members_is_repaired_without_a_leader()
+    {
+        var run = Simulator.Run(new RunPlan(101) { WithReshards = true });
+        Assert.True(run.Failure is null, run.Report);
+    }
+
+    [Fact]
     public void The_only_intact_replica_keeps_leading_until_it_has_repaired_the_others()
     {
         var run = Simulator.Run(new RunPlan(10212472) { WithReshards = true });

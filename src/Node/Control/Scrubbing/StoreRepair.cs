@@ -59,9 +59,31 @@ public sealed class StoreRepair(ReplicaHost host, MetaLink nodes, Action<Replica
             return;
         }
         attempt.NextHandOverMicros = Math.Max(attempt.NextHandOverMicros, nowMicros + ProbeMicros);
-        if (!group.Raft.Leader.IsNone && nowMicros >= attempt.NextAskMicros
-            && !host.Snapshots.IsComing(group, ReplicaHost.NodeOf(group.Raft.Leader), nowMicros - SilenceMicros))
-            Ask(group, attempt, nowMicros);
+        if (group.Raft.Leader.IsNone)
+        {
+            AskVoter(group, attempt, nowMicros);
+            return;
+        }
+        attempt.NextVoterMicros = null;
+        var leader = ReplicaHost.NodeOf(group.Raft.Leader);
+        if (nowMicros < attempt.NextAskMicros || host.Snapshots.IsComing(group, leader, nowMicros - SilenceMicros))
+            return;
+        attempt.NextAskMicros = nowMicros + AskMicros;
+        Ask(group, leader);
+    }
+
+    /// <summary>A replica that has lost its members with its checkpoint cannot campaign. If it has the longest log, it
+    /// also keeps the others from winning, so it asks them in turn while there is no leader.</summary>
+    private void AskVoter(ReplicaGroup group, Attempt attempt, long nowMicros)
+    {
+        if (!group.Raft.Configuration.Voters.IsEmpty
+            || nowMicros < (attempt.NextVoterMicros ??= nowMicros + SilenceMicros))
+            return;
+        attempt.NextVoterMicros = nowMicros + SilenceMicros;
+        int[] others = [.. (nodes.Record.Shards.GetValueOrDefault((int)group.Id)?.Replicas ?? [])
+            .Where(replica => replica.IsVoter && replica.Node != host.Options.Node).Select(replica => replica.Node)];
+        if (others.Length > 0 && !others.Any(node => host.Snapshots.IsComing(group, node, nowMicros - SilenceMicros)))
+            Ask(group, others[attempt.AskedVoters++ % others.Length]);
     }
 
     private void HandOver(ReplicaGroup group, Attempt attempt, long nowMicros)
@@ -76,13 +98,12 @@ public sealed class StoreRepair(ReplicaHost host, MetaLink nodes, Action<Replica
 
     /// <summary>The checkpoint must reach the place from which this replica's log can go on: behind what was cut from
     /// it and behind what cannot be read.</summary>
-    private void Ask(ReplicaGroup group, Attempt attempt, long nowMicros)
+    private void Ask(ReplicaGroup group, int node)
     {
-        attempt.NextAskMicros = nowMicros + AskMicros;
         var request = new RepairRequest(
             (int)group.Id, group.Identity.Replica.Value,
             Math.Max(group.Checkpoints.CutPosition, UnreadableThrough(group)));
-        nodes.Ask(ReplicaHost.NodeOf(group.Raft.Leader), ShardQuestions.SendCheckpoint, request, static _ =>
+        nodes.Ask(node, ShardQuestions.SendCheckpoint, request, static _ =>
         {
             // A refusal needs no answer of ours: the state it names may pass, and we ask again.
         });
@@ -98,6 +119,8 @@ public sealed class StoreRepair(ReplicaHost host, MetaLink nodes, Action<Replica
     private sealed class Attempt
     {
         public long NextAskMicros { get; set; }
+        public long? NextVoterMicros { get; set; }
+        public int AskedVoters { get; set; }
 
         /// <summary>Asking does not wait for it: whoever leads in between can help at once.</summary>
         public long NextHandOverMicros { get; set; }

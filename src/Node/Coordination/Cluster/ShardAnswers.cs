@@ -25,7 +25,7 @@ internal sealed class ShardAnswers(ReplicaHosts hosts, MetaGroup meta, QuestionE
         Serve(ShardQuestions.RaiseVersions, ask => ask.Shard, RaiseVersions);
         Serve(ShardQuestions.ChangeMembers, ask => ask.Shard, ChangeMembers);
         Serve(ShardQuestions.TransferLeader, ask => ask.Shard, TransferLeader);
-        Serve(ShardQuestions.SendCheckpoint, ask => ask.Shard, SendCheckpoint);
+        Serve(ShardQuestions.SendCheckpoint, ask => ask.Shard, SendCheckpoint, needsLeader: false);
         Serve(ShardQuestions.Seal, ask => ask.Shard, Seal);
     }
 

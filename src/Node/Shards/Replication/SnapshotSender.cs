@@ -65,10 +65,17 @@ public sealed class SnapshotSender(ReplicaHost host, ReplicaGroup group, Snapsho
     /// no entries until the transfer has ended.</summary>
     private bool AwaitsCommit => !IsRepair && group.Raft.AppliedIndex < AtLeast;
 
+    private bool IsWanted => IsRepair ? MayRepair(group, key.To) : group.Raft.TryGetProgress(key.To, out _);
+
+    /// <summary>The leader repairs its members. A checkpoint holds only committed entries, so any other replica can do
+    /// that while there is no leader.</summary>
+    public static bool MayRepair(ReplicaGroup group, ReplicaId replica) => group.Raft.TryGetProgress(replica, out _)
+        || (group.Raft.Leader.IsNone && !group.IsClosed && group.Raft.Configuration.Voters.Contains(replica));
+
     /// <summary>True when the transfer should end unfinished: silence, or its leader no longer wants it.</summary>
     public bool IsOver(long nowMicros) => group.Stopped || nowMicros - _heardMicros > SilenceMicrosMax
         || (OrderedBy is null
-            ? !group.Raft.TryGetProgress(key.To, out _) || (AwaitsCommit && nowMicros - _beganMicros > ReofferMicros)
+            ? !IsWanted || (AwaitsCommit && nowMicros - _beganMicros > ReofferMicros)
             : nowMicros - OrderedMicros > DelegatedCopy.OrderValidMicros(host) || !host.Damage.IsSound(group));
 
     public CopyReport Report(CopyState state) =>

@@ -112,8 +112,8 @@ public sealed class SnapshotTraffic(ReplicaHost host)
     {
         if (!host.Damage.IsSound(group))
             return $"this node's replica of group {group.Id} is also corrupt";
-        if (!group.Raft.TryGetProgress(replica, out _))
-            return $"replica {replica} is not a member of group {group.Id}";
+        if (!SnapshotSender.MayRepair(group, replica))
+            return $"replica {replica} is not a member of group {group.Id}, or another node leads it";
         // The replica may have asked for entries that were never committed, and that no checkpoint will reach soon.
         if (SenderTo(group, replica) is { } sender)
             sender.AtLeast = sender.IsRepair ? atLeast : sender.AtLeast;
