@@ -50,7 +50,14 @@ public sealed class DiskRecoveryTests(ITestOutputHelper output)
         for (var step = 0; work.RejectedBursts < RejectedBurstsMin; step++)
         {
             Assert.True(step < StepsMax, $"the disks do not fill: {Describe()}");
-            await work.StepAsync();
+            try
+            {
+                await work.StepAsync();
+            }
+            catch (IOException failure)
+            {
+                Assert.Fail($"step {step}: {failure.Message} with {Describe()}\n{cluster.Errors()}");
+            }
         }
         work.CheckValues();
 
