@@ -87,7 +87,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
     /// <summary>Maintenance can wait until corruption has been repaired, and must not overlap a checkpoint.</summary>
     private bool MayMaintain => _run is null && Damage is null;
 
-    private bool MaySeal => _newest?.Generation == _log.Generation && Damage is null && _options.MaySeal();
+    private bool MaySeal => _newest?.Generation == _log.Generation && Damage is null && _options.MaySeal;
 
     public bool TryRead(KeySpace space, ReadOnlySpan<byte> key, RecordBuffer into)
     {

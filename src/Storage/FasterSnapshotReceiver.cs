@@ -61,7 +61,7 @@ internal sealed class FasterSnapshotReceiver : ISnapshotReceiver
     }
 
     public int DiskBytesOf(ReadOnlySpan<byte> chunk) =>
-        ChunkCodec.IsStored(chunk) && _options.MaySeal() ? chunk.Length : ChunkCodec.RawBytesMax;
+        ChunkCodec.IsStored(chunk) && _options.MaySeal ? chunk.Length : ChunkCodec.RawBytesMax;
 
     public void Complete()
     {
@@ -104,7 +104,7 @@ internal sealed class FasterSnapshotReceiver : ISnapshotReceiver
         var (segment, offset) = Math.DivRem(address, _manifest.SegmentBytes);
         bool isStored = ChunkCodec.IsStored(chunk);
         bool isCompressed = offset > 0 ? _isSegmentCompressed
-            : isStored && segment < _manifest.LastSegment && _options.MaySeal();
+            : isStored && segment < _manifest.LastSegment && _options.MaySeal;
         bool isKept = isStored && isCompressed;
         ReadOnlySpan<byte> bytes = isKept ? ChunkCodec.ReadStored(Name, number, chunk) : Decode(number, chunk);
         if (ChunkCodec.SnapshotOf(chunk) is var snapshot && snapshot != _snapshot)

@@ -45,9 +45,8 @@ public sealed record StoreOptions
     /// </summary>
     public bool IsTemporary { get; init; }
 
-    /// <summary>Whether cold segments may be compressed, which releases before 1.5.0 cannot read. It is asked
-    /// repeatedly, from any thread. By default, they may not.</summary>
-    public Func<bool> MaySeal { get; init; } = static () => false;
+    /// <summary>Whether cold segments are compressed.</summary>
+    public bool MaySeal { get; init; }
 
     /// <summary>Receives the directory of a log whose segment could not be sealed, on a background thread. It is not
     /// called again for that log until a segment has been sealed.</summary>

@@ -124,14 +124,15 @@ public sealed class CtlForecastTests : IAsyncLifetime
         _admin.Answer("GET /api/v1/costs", """
             {"readMicros":{"value":12.3,"error":0.5},"writeMicros":{"value":31},"followerWriteMicros":{"value":14},
              "idleCores":{"value":0.05,"error":0.004},"samples":1234,"residualCores":0.02,
-             "nodes":[{"node":"n1","cores":0.8,"unattributedCores":0.11}]}
+             "forwardMicros":{"value":4},"followerReadMicros":{"value":9},"transactionMicros":{"value":50},
+             "nodes":[{"node":"n1","cores":0.8,"unattributedCores":0.11,"entryCores":0.2,"speed":1}]}
             """);
         var run = await CtlAsync("costs");
         var lines = run.Output.Split('\n').Select(line => line.TrimEnd()).ToArray();
         Assert.Equal("Estimated from 1234 samples, with a residual error of 0.02 cores", lines[0]);
-        Assert.Matches("^a read +12.3 +1  µs$", Row(lines, "a read"));
-        Assert.Matches(@"^a write on each follower +14 +\?  µs$", Row(lines, "follower"));
-        Assert.Matches("^n1 +0.8 +0.11$", Row(lines, "n1"));
+        Assert.Matches("^a read +12.3 +1  µs$", Row(lines, "12.3"));
+        Assert.Matches(@"^a write on each follower +14 +\?  µs$", Row(lines, "each follower"));
+        Assert.Matches("^n1 +0.8 +0.11 +0.2 +1$", Row(lines, "n1"));
     }
 
     [Theory]

@@ -30,7 +30,9 @@ public sealed class CtlTests : IAsyncLifetime
     public async Task Status_begins_with_what_lies_ahead()
     {
         _admin.Answer("GET /api/v1/cluster", Cluster("ok", "n1 will be short.", "Overloads so far."));
-        Assert.StartsWith("n1 will be short.\nOverloads so far.\ncluster ", (await CtlAsync("status")).Output);
+        Assert.StartsWith(
+            "The cluster is healthy.\nn1 will be short.\nOverloads so far.\ncluster ",
+            (await CtlAsync("status")).Output);
     }
 
     [Fact]

@@ -70,7 +70,7 @@ internal sealed class UnequalBenchmark(string name)
         var reversed = moves.Count(move => moves.Any(earlier => earlier.Id < move.Id
             && (earlier.Shard, earlier.From, earlier.To) == (move.Shard, move.To, move.From)));
         var share = nodes[0].ShardsLed / nodes.Skip(1).Average(node => node.ShardsLed);
-        run.Record("Speed", (await run.Api.CostsAsync()).Nodes[0].Speed ?? 1);
+        run.Record("Speed", (await run.Api.CostsAsync()).Nodes[0].Speed);
         run.Record("Leaders relative to the others", share);
         run.Record("Moves", moves.Length);
         run.Expect(reversed == 0 && share is > 0 and <= LeaderShareMax, "it leads less, and no move is reversed");

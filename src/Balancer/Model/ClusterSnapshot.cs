@@ -32,8 +32,8 @@ public sealed record ClusterSnapshot
     /// shard keeps the number it has.</summary>
     public int ReplicaCount { get; init; }
 
-    /// <summary>Whether the planner may propose moves that repair or even out the placement. It is false while nodes of
-    /// an older release are members, because they cannot read such moves.</summary>
+    /// <summary>Whether the planner may propose moves that repair or even out the placement. It is false until all
+    /// initial nodes have joined.</summary>
     public bool MaintainsPlacement { get; init; }
 
     /// <summary>False while the size of some shard has not been reported yet. Bytes are not evened out then.</summary>

@@ -53,7 +53,7 @@ public static class MoveCauses
 
     public static bool FollowsClients(this MoveCause cause) => cause is MoveCause.NearClients or MoveCause.Distance;
 
-    /// <summary>Whether the move maintains the placement. Releases before 1.2.0 do not know these causes.</summary>
+    /// <summary>Whether the move maintains the placement.</summary>
     public static bool IsForPlacement(this MoveCause cause) => cause >= MoveCause.Repair;
 
     public static bool IsForEvenness(this MoveCause cause) =>

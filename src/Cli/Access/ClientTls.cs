@@ -55,8 +55,6 @@ internal sealed class ClientTls
         var options = AdminTrust.Options;
         options.TargetHost = host;
         options.ClientCertificateContext = _own;
-        // Nodes of earlier releases offer resumption and then reject a certificate from an intermediate CA.
-        options.AllowTlsResume = _own is null;
         return options;
     }
 }

@@ -87,9 +87,7 @@ internal sealed class BackupFolder : IDisposable
     /// </summary>
     public void WriteMetadata(BackupManifest manifest, BackupMetadata metadata)
     {
-        Write(BackupMetadata.FileNameOf(manifest), metadata with { Settings = null, ChangeStreams = null });
-        if (metadata.Settings is not null)
-            Write(BackupMetadata.FullFileNameOf(manifest), metadata with { ChangeStreams = null });
+        Write(BackupMetadata.FileNameOf(manifest), metadata with { ChangeStreams = null });
         if (metadata.ChangeStreams is not null)
             Write(BackupMetadata.StreamsFileNameOf(manifest), metadata);
         Disk.SyncDirectory(Path);

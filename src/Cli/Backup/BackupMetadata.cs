@@ -7,9 +7,8 @@ using ShardStore.Node.Interfaces.Admin.Contracts;
 
 namespace ShardStore.Cli.Backup;
 
-/// <summary>The users, functions and balancing policy of a backup. They have a file of their own, which backup.json
-/// does not list, so that earlier releases can still restore the keys after a downgrade. The file's name contains the
-/// start time in backup.json, so that both always belong to the same backup.</summary>
+/// <summary>The users, functions and balancing policy of a backup. The file's name contains the start time in
+/// backup.json, so that both always belong to the same backup.</summary>
 internal sealed record BackupMetadata
 {
     public const string FilePattern = "metadata-*.json";
@@ -23,12 +22,11 @@ internal sealed record BackupMetadata
     /// <summary>As in <see cref="FunctionsView"/>.</summary>
     public IReadOnlyList<string> Libraries { get; init; } = [];
 
-    /// <summary>The values of CONFIG SET that the cluster stores. Release 1.2.0 rejects a file with this field, so it
-    /// is only in a second, otherwise equal file.</summary>
+    /// <summary>The values of CONFIG SET that the cluster stores.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, string>? Settings { get; init; }
 
-    /// <summary>Releases before 1.6.0 reject a file with this field, so it is only in a third one.</summary>
+    /// <summary>Releases before 1.6.0 reject a file with this field, so it is only in a second one.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<ChangeDefinition>? ChangeStreams { get; init; }
 
@@ -38,15 +36,13 @@ internal sealed record BackupMetadata
     public static string FileNameOf(BackupManifest manifest) => string.Create(
         CultureInfo.InvariantCulture, $"metadata-{manifest.Started.UtcDateTime:yyyyMMdd'T'HHmmssfffffff}.json");
 
-    public static string FullFileNameOf(BackupManifest manifest) =>
-        Path.ChangeExtension(FileNameOf(manifest), "full.json");
-
     public static string StreamsFileNameOf(BackupManifest manifest) =>
         Path.ChangeExtension(FileNameOf(manifest), "streams.json");
 
-    /// <summary>The most complete one is first.</summary>
+    /// <summary>The most complete one is first. Releases 1.3.0 to 1.5.0 wrote the settings only to full.json.
+    /// </summary>
     public static string[] FileNamesOf(BackupManifest manifest) =>
-        [StreamsFileNameOf(manifest), FullFileNameOf(manifest), FileNameOf(manifest)];
+        [StreamsFileNameOf(manifest), Path.ChangeExtension(FileNameOf(manifest), "full.json"), FileNameOf(manifest)];
 
     public static async Task<BackupMetadata> FetchAsync(Uri admin, CancellationToken stop)
     {

@@ -31,7 +31,7 @@ internal static class MetadataComparison
     {
         foreach (var (name, rules) in expected.Where(user => !(actual.DefaultKept && user.Key == User.DefaultName)))
         {
-            if (actual.Users!.GetValueOrDefault(name) is not { } stored
+            if (actual.Users.GetValueOrDefault(name) is not { } stored
                 || UserRules.Read(name, stored).TellRules() != UserRules.Read(name, rules).TellRules())
                 throw Difference($"the user '{User.Display(name)}'");
         }

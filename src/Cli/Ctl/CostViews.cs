@@ -19,15 +19,12 @@ internal static class CostViews
         table.Row(CostRow("a read", costs.ReadMicros, "µs"));
         table.Row(CostRow("a write on the leader", costs.WriteMicros, "µs"));
         table.Row(CostRow("a write on each follower", costs.FollowerWriteMicros, "µs"));
-        if (costs is { ForwardMicros: { } forward, FollowerReadMicros: { } read, TransactionMicros: { } transaction })
-        {
-            table.Row(CostRow("a read on a follower", read, "µs"));
-            table.Row(CostRow("forwarding a request", forward, "µs"));
-            table.Row(CostRow("coordinating a transaction", transaction, "µs"));
-        }
+        table.Row(CostRow("a read on a follower", costs.FollowerReadMicros, "µs"));
+        table.Row(CostRow("forwarding a request", costs.ForwardMicros, "µs"));
+        table.Row(CostRow("coordinating a transaction", costs.TransactionMicros, "µs"));
         table.Row(CostRow("an idle node", costs.IdleCores, "cores"));
         screen.Write(table);
-        if (costs is { LogEntryMicros: { } entry, WritesPerLogEntry: { } writes })
+        if (costs is { LogEntryMicros: var entry, WritesPerLogEntry: { } writes })
         {
             screen.Say($"The costs of writes include {Quantity.Number(entry)} µs for each Raft entry, which holds "
                 + $"{Quantity.Number(writes)} writes on average.");
@@ -37,12 +34,10 @@ internal static class CostViews
         {
             nodes.Row(
                 Text(node.Node), Text(Quantity.Number(node.Cores)), Text(Quantity.Number(node.UnattributedCores)),
-                Optional(node.EntryCores), Optional(node.Speed));
+                Text(Quantity.Number(node.EntryCores)), Text(Quantity.Number(node.Speed)));
         }
         screen.Write(nodes);
     }
-
-    private static Cell Optional(double? value) => Text(value is { } known ? Quantity.Number(known) : "");
 
     /// <summary>Two standard errors: that far from the true figure it is once in twenty.</summary>
     private static Cell[] CostRow(string what, CostFigureView figure, string unit) =>

@@ -122,7 +122,7 @@ internal static class CtlViews
             "bytes out>", "cores>", "p99>", "size>", "moving>");
         foreach (var shard in client.Parse(json, AdminJson.Default.IReadOnlyListShardView))
         {
-            var leader = shard.IsAvailable == false ? null : shard.Leader;
+            var leader = shard.IsAvailable ? shard.Leader : null;
             var demand = leader is not null && shard.Demand?.AgeMs <= DemandView.CurrentAgeMsMax ? shard.Demand : null;
             table.Row(
                 Text($"{shard.Id}"), Text($"{shard.FirstSlot}-{shard.LastSlot}"),

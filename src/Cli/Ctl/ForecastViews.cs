@@ -80,7 +80,6 @@ internal static class ForecastViews
         {
             var (middle, high) = (HighestOf(forecast.Median, step, width), HighestOf(forecast.High, step, width));
             var unixMs = forecast.StartUnixMs + (long)(step * forecast.StepSeconds * 1000);
-            // A node of an older release tells no lower end.
             var low = forecast.Low.Skip(step).Take(width).Append(middle).Min();
             var band = new BandRow(top).Fill(low, high, '▒').Mark(forecast.Threshold, '╎').Mark(middle, '┃');
             table.Row([

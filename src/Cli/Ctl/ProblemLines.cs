@@ -7,16 +7,9 @@ internal static class ProblemLines
 {
     public static IEnumerable<string> Of(ClusterView cluster, Uri admin)
     {
-        // A node of an older release does not group its alerts.
-        if (cluster.Problems is not { } problems)
-        {
-            return cluster.State == "ok"
-                ? []
-                : [$"The cluster is {cluster.State}: {string.Join("; ", cluster.Reasons)}."];
-        }
-        if (problems.Count == 0)
+        if (cluster.Problems.Count == 0)
             return [$"The cluster is {(cluster.State == "ok" ? "healthy" : cluster.State)}."];
-        return problems.SelectMany<AlertGroupView, string>(problem =>
+        return cluster.Problems.SelectMany<AlertGroupView, string>(problem =>
         [
             $"{problem.Severity.ToUpperInvariant()}: {problem.Summary}", .. problem.Details,
             $"What to do: {problem.Action}", $"Runbook: {new Uri(admin, $"/runbook/{problem.Kind}")}", "",

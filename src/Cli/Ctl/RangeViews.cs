@@ -50,7 +50,6 @@ internal static class RangeViews
 
     private static void Draw(IAnsiConsole screen, long startMs, double stepSeconds, Column[] columns)
     {
-        // An older release reports no steps.
         if (columns is not [{ Median.Count: > 0 and var steps }, ..])
             return;
         var table = Table(["from", .. columns.Select(column => Terms.InTable(screen, column.Name) + ">")]);

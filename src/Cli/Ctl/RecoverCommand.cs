@@ -125,7 +125,6 @@ internal static class RecoverCommand
             screen.Say($"To see whether the continuous backup is newer, run `ctl backup verify` on {backup}.");
     }
 
-    /// <summary>A node of an earlier release does not look for them.</summary>
     private static void DrawTransactions(RecoveryView plan, IAnsiConsole screen)
     {
         var found = plan.IncompleteTransactions ?? [];

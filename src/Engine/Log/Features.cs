@@ -127,9 +127,6 @@ public static class Features
     public static Feature LongValues { get; } = new(
         CommandLevel.Release15, "Commands on long strings and on hashes with long values touch only what they need.");
 
-    public static Feature SealedSegments { get; } = new(
-        CommandLevel.Release15, "Cold data is stored compressed, and a restart does not read it.");
-
     public static Feature BulkLoads { get; } = new(
         CommandLevel.Release15, "Restores and imports write many keys at once, and restore collections exactly.");
 

@@ -69,7 +69,7 @@ public sealed class NodeRuntime : IAsyncDisposable
         Space = new DiskSpaceWatch(options.Dir, options.Id, (long)options.DiskReserveMb << 20, Logger);
         Committer = new LogCommitterThread(
             Log, new LogCommitterWorld(Counters.FsyncLatency, Space, Logger), options.Id, OnFatal);
-        var stores = _parts.OpenStores(peers.FinalizedLevel, Logger);
+        var stores = _parts.OpenStores(Logger);
         var seams = mailboxes.Select(mailbox => new HostSeams(
             mailbox, Clock, NewLoopTransport(), Log, Committer, stores, new PoolBackground(mailbox))
         {

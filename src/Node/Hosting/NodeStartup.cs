@@ -107,7 +107,7 @@ internal static class NodeStartup
     {
         using var log = parts.OpenLog();
         var nowMs = SystemClock.Instance.WallMs;
-        var recovery = new ForcedRecovery(log, parts.OpenStores(level: () => 0, NullLogger.Instance), nowMs);
+        var recovery = new ForcedRecovery(log, parts.OpenStores(NullLogger.Instance), nowMs);
         recovery.RecoverShards(order);
         if (order.Metadata is { } command && recovery.RecoverMetadata(command, identity.ControlPlane) is { } position)
             await new OrderReset(position).RunAsync(parts.Order.Directory, identity.Number, nowMs);

@@ -137,12 +137,10 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
     public AppendLog OpenLog() =>
         AppendLog.Open(DiskFileSystem.Instance, Path.Combine(options.Dir, "log"), new AppendLogOptions());
 
-    /// <param name="level">The level that the node's directory has recorded.</param>
-    /// <param name="logger">Of the node.</param>
-    public RootedStores OpenStores(Func<int> level, ILogger logger) => new(
+    public RootedStores OpenStores(ILogger logger) => new(
         new FasterStoreEngine(Stores with
         {
-            MaySeal = () => Features.SealedSegments.IsEnabledAt(level()),
+            MaySeal = true,
             OnSealingFailed = (directory, failure) => ControllerLog.SealingFailed(logger, directory, failure.Message),
         }),
         StoresPath);

@@ -18,7 +18,7 @@ internal static class SettingsInForce
         if (options.Enter is { } member && options.Demands != new SettingDemands()
             && await AskAnyAsync(member, stop) is { ShardCount: > 0 } cluster)
         {
-            CheckShards(options.Demands, cluster.InitialShardCount ?? cluster.ShardCount);
+            CheckShards(options.Demands, cluster.InitialShardCount);
             CheckElection(options.Demands, cluster);
             CheckControlPlane(options.Demands, cluster.ControlPlane);
         }

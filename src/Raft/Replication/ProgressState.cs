@@ -15,8 +15,7 @@ public enum ProgressState : byte
 public readonly record struct PeerProgress(
     ReplicaId Peer, LogIndex Match, LogIndex Next, ProgressState State, long LastReplyMicros)
 {
-    /// <summary>Committed entries that a learner has stored but not applied. Releases before 1.5.0 report none.
-    /// </summary>
+    /// <summary>Committed entries that a learner has stored but not applied.</summary>
     public ulong Unapplied { get; init; }
 
     /// <summary>A learner can store entries faster than it applies them, and serves only what it has applied.</summary>

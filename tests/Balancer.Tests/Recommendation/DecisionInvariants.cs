@@ -64,7 +64,7 @@ internal sealed class DecisionInvariants(ClusterSnapshot snapshot, Decision deci
     private void CheckPermission(Recommendation row)
     {
         Assert.True(IsOn || row.Cause.IsOrder(), "the balancer is off");
-        Assert.True(snapshot.MaintainsPlacement || !row.Cause.IsForPlacement(), "older nodes cannot read the cause");
+        Assert.True(snapshot.MaintainsPlacement || !row.Cause.IsForPlacement(), "the placement is not maintained");
         Assert.True(row.Cause.IsOrder() || !snapshot.VetoedShards.Contains(row.Shard), "the shard is vetoed");
         AssertFree(row.Shard);
     }

@@ -13,9 +13,6 @@ internal sealed class ArchiveModel(int seed, bool losesLogs)
 
     private readonly Random _random = new(seed);
 
-    /// <summary>Even seeds model release 1.3.0, whose nodes compare no anchors.</summary>
-    private readonly long _process = seed % 2;
-
     /// <summary>In a third of the histories, the clocks differ by twice the usual limit.</summary>
     private readonly int _lagMs = seed % 3 == 0 ? 2_000 : 0;
     private readonly List<ShardRange> _map = [new(1, 0, 8191), new(2, 8192, 16383)];
@@ -108,7 +105,7 @@ internal sealed class ArchiveModel(int seed, bool losesLogs)
             IsLeader = true,
             IsSealed = Children.ContainsKey(range.Id),
             Voters = [replica],
-            Process = _process,
+            Process = 1,
         };
     }
 
@@ -125,7 +122,7 @@ internal sealed class ArchiveModel(int seed, bool losesLogs)
             var added = new ShardBase((ulong)log.Count, Math.Max(log[^1], order.TimeMs))
             {
                 Snapshot = new("s", 1, 1),
-                Anchor = _process == 0 ? null : new(1, 0, null),
+                Anchor = new(1, 0, null),
             };
             return new ArchivedSnapshot(wanted.Range, added, order.Sequence, wanted.FollowsGap);
         });
@@ -133,7 +130,7 @@ internal sealed class ArchiveModel(int seed, bool losesLogs)
         {
             Segment = new(new Blob("l", 1, 1), order.Sequence, [.. spans]),
             Snapshots = [.. snapshots],
-            Confirmed = _process == 0 ? null : [.. order.Spans.Select(span => span.Shard)],
+            Confirmed = [.. order.Spans.Select(span => span.Shard)],
         };
     }
 }

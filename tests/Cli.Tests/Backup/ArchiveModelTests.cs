@@ -4,8 +4,7 @@ using ShardStore.Tests;
 
 namespace ShardStore.Cli.Tests.Backup;
 
-/// <summary>The simulator checks the same promises, but it has neither nodes of release 1.3.0 nor clocks that disagree.
-/// </summary>
+/// <summary>The simulator checks the same promises, but it has no clocks that disagree.</summary>
 public sealed class ArchiveModelTests
 {
     [Theory]

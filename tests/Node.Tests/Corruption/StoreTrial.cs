@@ -19,7 +19,7 @@ internal sealed class StoreTrial(CorruptionTrial trial) : IRecordVisitor
         ReadCacheBytes = trial.Random.Next(2) * (64 << 10),
         SegmentBytes = 512 << 10,
         CompactionSlackBytes = trial.Random.Next(2) == 0 ? 64 << 10 : 8 << 20,
-        MaySeal = () => true,
+        MaySeal = true,
     });
 
     private readonly Dictionary<string, (byte[] Value, long ExpireAtMs, ulong Sequence)> _model = [];

@@ -34,7 +34,7 @@ public static class CrashWriter
         MemoryBytes = 2 << 20,
         SegmentBytes = 256 << 10,
         CompactionSlackBytes = 256 << 10,
-        MaySeal = () => true,
+        MaySeal = true,
     });
 
     public static IKeyValueStore Expected(int seed, ulong index)

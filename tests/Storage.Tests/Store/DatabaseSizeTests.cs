@@ -1,3 +1,4 @@
+using ShardStore.Storage.Checkpoints;
 using ShardStore.Tests;
 using Xunit;
 
@@ -29,11 +30,10 @@ public sealed class DatabaseSizeTests : StoreTestBase
     }
 
     [Fact]
-    public void A_checkpoint_has_the_sizes_once_the_upgrade_is_finalized()
+    public void A_checkpoint_has_the_sizes()
     {
         using (IKeyValueStore store = _engine.Create(PathOf("a")))
         {
-            store.Deletions.Start();
             Write(store, 300);
             store.Swap(0, 2, 2);
             store.Checkpoint(1);
@@ -53,6 +53,7 @@ public sealed class DatabaseSizeTests : StoreTestBase
             Write(older, 4 * Keys);
             older.Checkpoint(1);
         }
+        StoreFiles.WriteManifest(PathOf("a"), StoreFiles.ReadNewest(PathOf("a"))! with { DatabaseBytes = null });
         using IKeyValueStore store = _engine.Open(PathOf("a"), out _);
         Write(store, 300);
         Assert.Null(store.MeasureDatabases());

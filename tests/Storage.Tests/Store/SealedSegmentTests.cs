@@ -12,7 +12,7 @@ public sealed class SealedSegmentTests : StoreTestBase
     private const int Keys = 5000;
 
     private static readonly StoreOptions s_plain = Small with { SegmentBytes = 512 << 10 };
-    private static readonly StoreOptions s_sealing = s_plain with { MaySeal = () => true };
+    private static readonly StoreOptions s_sealing = s_plain with { MaySeal = true };
 
     private readonly FasterStoreEngine _engine = new(s_sealing);
     private long _nowMs;

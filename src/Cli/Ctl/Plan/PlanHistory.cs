@@ -7,7 +7,7 @@ using ShardStore.Node.Shards.Telemetry;
 namespace ShardStore.Cli.Ctl.Plan;
 
 /// <summary>Reads the history of the shards' mixes and sizes and of the tenants, on the steps of a plan's request
-/// rates. What an older release does not have is left unknown.</summary>
+/// rates.</summary>
 internal sealed class PlanHistory(AdminClient client, long startUnixS, int stepSeconds, int steps)
 {
     public async Task<Dictionary<ShardId, ShardPast>> ShardsAsync(IEnumerable<ShardView> shards, CancellationToken stop)
@@ -57,18 +57,9 @@ internal sealed class PlanHistory(AdminClient client, long startUnixS, int stepS
 
     private async Task<float[]> ReadAsync(string kind, int id, string metric, CancellationToken stop)
     {
-        var column = new SeriesColumn(id, 0, []);
-        try
-        {
-            var path = $"series?kind={kind}&metric={metric}&id={id}&step={stepSeconds}"
-                + $"&points={RollupLevel.StepBucketsMax}";
-            if (await client.GetAsync(path, AdminJson.Default.IReadOnlyListSeriesView, stop) is [var view, ..])
-                column = new SeriesColumn(id, view.StartUnixMs / 1000, view.Values);
-        }
-        catch (AdminProblemException e) when (e.Type == AdminProblem.KindPrefix + "bad-query")
-        {
-            return [.. Enumerable.Repeat(float.NaN, steps)];
-        }
+        var path = $"series?kind={kind}&metric={metric}&id={id}&step={stepSeconds}&points={RollupLevel.StepBucketsMax}";
+        var column = await client.GetAsync(path, AdminJson.Default.IReadOnlyListSeriesView, stop) is [var view, ..]
+            ? new SeriesColumn(id, view.StartUnixMs / 1000, view.Values) : new SeriesColumn(id, 0, []);
         return
         [
             .. Enumerable.Range(0, steps)

@@ -29,15 +29,13 @@ internal sealed class PlanReading
     private RecentMinutes _micros = null!;
     private RecentMinutes _bytesIn = null!;
     private RecentMinutes _bytesOut = null!;
-
-    // Null for an older release.
-    private RecentMinutes? _entries;
+    private RecentMinutes _entries = null!;
 
     private PlanReading(
         AdminClient client, ClusterView cluster, IReadOnlyList<NodeView> nodes, IReadOnlyList<ShardView> shards) =>
         (_client, _cluster, _nodes, _shards) = (client, cluster, nodes, shards);
 
-    /// <summary>What the cluster itself says of the next hour; null: its release says nothing.</summary>
+    /// <summary>What the cluster itself says of the next hour.</summary>
     public string? Outlook => _cluster.Outlook?.Sentence;
 
     /// <summary>What the plan lacks, because the cluster did not provide it.</summary>
@@ -73,8 +71,7 @@ internal sealed class PlanReading
         _micros = await RecentMinutes.ReadAsync(_client, "shard", "cpuMicrosPerSecond", stop);
         _bytesIn = await RecentMinutes.ReadAsync(_client, "shard", "bytesInPerSecond", stop);
         _bytesOut = await RecentMinutes.ReadAsync(_client, "shard", "bytesOutPerSecond", stop);
-        if (costs.ForwardMicros is not null)
-            _entries = await RecentMinutes.ReadAsync(_client, "node", "entryRequestsPerSecond", stop);
+        _entries = await RecentMinutes.ReadAsync(_client, "node", "entryRequestsPerSecond", stop);
         var table = await HistoryAsync(stop);
         var (rows, _) = table.Rows();
         var history = new PlanHistory(_client, table.StartUnixS, table.StepSeconds, rows.Count);
@@ -224,7 +221,7 @@ internal sealed class PlanReading
     /// </summary>
     private EntryLoad EntryOf(NodeView node, Func<RecentMinutes, int, double?> read)
     {
-        if (_entries is null || read(_entries, node.Number) is not (> 0 and var rate))
+        if (read(_entries, node.Number) is not (> 0 and var rate))
             return default;
         var foreign = _shards.Where(shard => shard.Leader != node.Name).Sum(Ops);
         return new EntryLoad(rate) { ForwardedPerSecond = rate * foreign / Math.Max(1, _shards.Sum(Ops)) };
@@ -256,8 +253,8 @@ internal sealed class PlanReading
         ReadCpuSeconds = view.ReadMicros.Value / MicrosPerSecond,
         WriteCpuSeconds = view.WriteMicros.Value / MicrosPerSecond,
         FollowerWriteCpuSeconds = view.FollowerWriteMicros.Value / MicrosPerSecond,
-        ForwardCpuSeconds = (view.ForwardMicros?.Value ?? 0) / MicrosPerSecond,
-        FollowerReadCpuSeconds = (view.FollowerReadMicros?.Value ?? 0) / MicrosPerSecond,
+        ForwardCpuSeconds = view.ForwardMicros.Value / MicrosPerSecond,
+        FollowerReadCpuSeconds = view.FollowerReadMicros.Value / MicrosPerSecond,
         IdleCores = view.IdleCores.Value,
         SampleWeight = view.Samples,
         Errors = view is

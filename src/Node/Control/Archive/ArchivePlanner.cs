@@ -126,7 +126,7 @@ internal sealed class ArchivePlanner(BackupSettings settings)
 
     private LogSpan? SpanOf(ArchivedShard shard, ReplicaReport leader, ReplicaReport source)
     {
-        _continuity.Ask(leader, source);
+        _continuity.Ask(leader);
         var last = shard.SealedMs is null ? leader.Last : shard.Index;
         if (last <= shard.Index && _continuity.IsConfirmed(leader.Shard, Leadership.Of(leader)))
             return null;
@@ -143,7 +143,7 @@ internal sealed class ArchivePlanner(BackupSettings settings)
         shard.Bases[^1] is not { Snapshot: not null } newest
         || (_continuity.IsConfirmed(leader.Shard, Leadership.Of(leader)) && shard.Index > newest.Index
             && (shard.LogBytes > Math.Max(LogBytesMin, LogPerSnapshot * leader.Bytes)
-                || (newest.Anchor is null && leader.Process != 0)
+                || newest.Anchor is null
                 || survey.TimeMs - newest.FromMs > Math.Min(SnapshotPeriodMsMax, settings.RetentionMs)));
 
     private long CompleteMs(ArchivedShard shard) => _targets.LastOrDefault(

@@ -23,10 +23,8 @@ internal sealed class LogContinuity
     /// <summary>Whether the shard has been neither confirmed nor extended since the catalog was loaded.</summary>
     public bool IsAsLoaded(int shard) => !_confirmed.ContainsKey(shard);
 
-    /// <summary>No other comparison of the shard may be in progress. Release 1.3.0 cannot compare, so its logs are
-    /// trusted.</summary>
-    public void Ask(ReplicaReport leader, ReplicaReport source) =>
-        (source.Process == 0 ? _confirmed : _asked)[leader.Shard] = Leadership.Of(leader);
+    /// <summary>No other comparison of the shard may be in progress.</summary>
+    public void Ask(ReplicaReport leader) => _asked[leader.Shard] = Leadership.Of(leader);
 
     public void Note(UploadResult result)
     {

@@ -39,7 +39,7 @@ internal sealed record UploadResult
 
     public ArchivedSnapshot[] Snapshots { get; init; } = [];
 
-    /// <summary>The shards whose logs continue the archived entries. Release 1.3.0 leaves this out.</summary>
+    /// <summary>The shards whose logs continue the archived entries.</summary>
     public int[]? Confirmed { get; init; }
 
     /// <summary>A shard whose log contradicts the archived entries.</summary>

@@ -15,8 +15,6 @@ internal sealed class TenantHistory(LoadKeeper loads, long unixMs)
     /// <summary>A tenant that gets this share of its maximum is held back by that maximum.</summary>
     private const double AtMaximumShare = 0.9;
 
-    /// <summary>Only a cluster in which the policy may list tenants has totals, so no older node sees these series.
-    /// </summary>
     public void Add(TenantRules tenant, TenantTotals totals)
     {
         var key = new SeriesKey(SeriesKind.Tenant, TenantRules.IdOf(tenant.Name), LoadMetric.DemandUnitsPerSecond);

@@ -84,29 +84,17 @@ public sealed class MajorityRecovery
             if (answers[0].Answer is { Ok: false, Error: var error })
                 failed(Temporary(error));
             else
-                Background.Compute(() => new RecoveryPlan(reports, lost, Self), Confirm, failed);
+                Background.Compute(() => new RecoveryPlan(reports, lost, Self), done, failed);
         });
-
-        // A node of an earlier release is connected without being able to report.
-        void Confirm(RecoveryPlan plan) =>
-            Questions.Gather(plan.Lost.Select(node => node.Number), NodeQuestions.Describe, default, answers =>
-            {
-                if (Array.FindIndex(answers, each => each.Answer.Ok) is >= 0 and var running)
-                    failed(RecoveryException.Running(plan.Lost[running].Name));
-                else
-                    done(plan);
-            });
     }
 
     /// <summary>Must precede <see cref="Apply"/>, which discards the logs that show them.</summary>
     internal void FindIncomplete(
         RecoveryPlan plan, Action<(IncompleteTransaction[] Found, bool IsPartial)> done, Action<Exception> failed)
     {
-        var losesEntries = plan.Shards.Count > 0 || plan.UnknownShards.Count > 0;
-        // A node of an earlier release knows neither that field nor this request.
-        if (!losesEntries || plan.Continuing.Any(replica => replica.NamedShards is null))
+        if (plan.Shards.Count == 0 && plan.UnknownShards.Count == 0)
         {
-            done(([], losesEntries));
+            done(([], false));
             return;
         }
         // A split that the metadata has lost began after its last surviving change.

@@ -55,8 +55,8 @@ internal sealed class RecoveryPlan
             if (!HasMajority(shard.Id))
                 Add(shard.Range(), BestOf(shard.Id));
         }
-        var named = _replicas.SelectMany(all => all).SelectMany(replica => replica.NamedShards ?? []);
-        UnknownShards = [.. named.Except(Layout.Shards.Select(shard => shard.Id)).Except(Layout.Retired ?? []).Order()];
+        var named = _replicas.SelectMany(all => all).SelectMany(replica => replica.NamedShards);
+        UnknownShards = [.. named.Except(Layout.Shards.Select(shard => shard.Id)).Except(Layout.Retired).Order()];
         Continuing = [.. Layout.Shards.Select(shard => ContinuingOf(shard.Id)).OfType<SurvivingReplica>()];
     }
 
@@ -102,7 +102,7 @@ internal sealed class RecoveryPlan
         var isAbandoned = !IsSealed && Layout.Reshard is { } reshard
             && reshard.Children.Any(child => child.Id == shard)
             && _shards.Exists(forced => reshard.Shards.Contains(forced.Range.Id));
-        var isKnown = Array.Exists(Layout.Shards, each => each.Id == shard) || Layout.Retired?.Contains(shard) != false;
+        var isKnown = Array.Exists(Layout.Shards, each => each.Id == shard) || Layout.Retired.Contains(shard);
         return isAbandoned || !isKnown ? 0 : null;
     }
 
@@ -144,7 +144,8 @@ internal sealed class RecoveryPlan
         if ((answers || node.DiskId.Length == 0)
             && Array.FindLast(Layout.Removed, each => each.IsLost && each.Name == name) is { } predecessor)
             return predecessor;
-        return answers ? throw RecoveryException.Running(name) : node;
+        return !answers ? node : throw new RecoveryException(
+            $"--lost '{name}': the node is running; name only nodes that are gone for good");
     }
 
     /// <summary>A group that can elect a leader by itself must never be forced, because it would then exist
@@ -198,7 +199,4 @@ internal sealed class RecoveryPlan
 internal sealed class RecoveryException(string message, bool isTemporary = false) : Exception(message)
 {
     public bool IsTemporary => isTemporary;
-
-    public static RecoveryException Running(string name) =>
-        new($"--lost '{name}': the node is running; name only nodes that are gone for good");
 }

@@ -17,23 +17,19 @@ internal sealed record SurvivingReplica(ReplicaReport State, ulong LastTerm, lon
     /// <summary>The replica needs its parents' records, which a split or merge has not finished copying.</summary>
     public bool IsClosed { get; init; }
 
-    /// <summary>The shards that its intents and decisions wait for. Releases before 1.4.0 do not report them.</summary>
-    public int[]? NamedShards { get; init; }
+    /// <summary>The shards that its intents and decisions wait for.</summary>
+    public int[] NamedShards { get; init; } = [];
 }
 
 /// <summary>The part of the cluster metadata that a recovery is planned from.</summary>
 internal sealed record ClusterLayout(
-    ClusterRecord Cluster, NodeRecord[] Nodes, NodeRecord[] Removed, ShardRecord[] Shards, ReshardRecord? Reshard)
+    ClusterRecord Cluster, NodeRecord[] Nodes, NodeRecord[] Removed, ShardRecord[] Shards, ReshardRecord? Reshard,
+    int[] Retired)
 {
-    /// <summary>Releases before 1.4.0 do not report them.</summary>
-    public int[]? Retired { get; init; }
-
     public static ClusterLayout? Of(MetaState state) => state.Cluster is not { } cluster ? null : new(
         cluster, [.. state.Nodes.Values], [.. state.Removed.Values],
-        [.. state.Shards.Values, .. state.Reshards.Unmapped.Values], state.Reshards.Active)
-    {
-        Retired = [.. state.Reshards.Retired.Keys],
-    };
+        [.. state.Shards.Values, .. state.Reshards.Unmapped.Values], state.Reshards.Active,
+        [.. state.Reshards.Retired.Keys]);
 }
 
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata, IgnoreReadOnlyProperties = true)]

@@ -9,11 +9,10 @@ public sealed record PeerStatus(ulong Replica, ulong Match, bool Replicating)
     public long CopyBytes { get; init; }
     public long CopyWireBytes { get; init; }
 
-    /// <summary>The leader has had no answer from it for an election timeout. Releases before 1.2.0 never say so.
-    /// </summary>
+    /// <summary>The leader has had no answer from it for an election timeout.</summary>
     public bool IsSilent { get; init; }
 
-    /// <summary>Null unless it is far behind. Releases before 1.5.0 never report it.</summary>
+    /// <summary>Null unless it is far behind.</summary>
     public CatchUpStatus? CatchUp { get; init; }
 }
 

@@ -12,7 +12,7 @@ public sealed class ClusterClock(IClock machine) : IClock
     public const int StepSeconds = 60;
 
     /// <summary>After so long without word from anybody the own clock is all there is. Less than clients wait for a
-    /// shard's leader; members of 1.0.0 do not tell their clocks.</summary>
+    /// shard's leader.</summary>
     private const long AloneMicros = 2_000_000;
 
     /// <summary>So long a new process waits for more clocks where those it knows disagree.</summary>

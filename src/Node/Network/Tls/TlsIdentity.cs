@@ -53,8 +53,6 @@ internal sealed class TlsIdentity(SslStreamCertificateContext certificate, X509C
     {
         TargetHost = host,
         ClientCertificateContext = certificate,
-        // Nodes of earlier releases offer resumption and then reject a certificate from an intermediate CA.
-        AllowTlsResume = false,
         EnabledSslProtocols = Protocols,
         CertificateChainPolicy = NewPolicy(),
         RemoteCertificateValidationCallback = CertificateValidator.AcceptsServer,

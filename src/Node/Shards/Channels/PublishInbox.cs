@@ -5,16 +5,14 @@ namespace ShardStore.Node.Shards.Channels;
 /// <summary>Delivers the records of one other node exactly once, although it repeats them after a reconnect.</summary>
 internal sealed class PublishInbox(int node, IPeerTransport transport, ChannelBoard board)
 {
-    private const long Unnumbered = -1;
-
     // Guards what Acknowledge reads on a loop. The other methods run on the node's connection, one at a time.
     private readonly Lock _gate = new();
     private long _stream;
     private long _delivered;
     private bool _owesAcknowledgement;
 
-    // The sequence number of the next record on this connection. Older releases do not number theirs.
-    private long _next = Unnumbered;
+    // The sequence number of the next record on this connection. Each connection begins with a position.
+    private long _next;
 
     // The record whose fragments are arriving.
     private byte[]? _arriving;
@@ -35,7 +33,7 @@ internal sealed class PublishInbox(int node, IPeerTransport transport, ChannelBo
         var closed = 0;
         while (PublishedCodec.TryRead(ref chunk, out var record))
         {
-            if (_next != Unnumbered && _next++ < _delivered)
+            if (_next++ < _delivered)
                 continue;
             if (!record.IsLoss)
                 board.Publish(record.Kind, record.Channel, record.Message);
@@ -43,11 +41,11 @@ internal sealed class PublishInbox(int node, IPeerTransport transport, ChannelBo
                 closed += record.IsLossOfAll ? board.DisconnectAll() : board.Disconnect(record.Kind, record.Channel);
         }
         lock (_gate)
-            (_delivered, _owesAcknowledgement) = (Math.Max(_delivered, _next), _next != Unnumbered);
+            (_delivered, _owesAcknowledgement) = (Math.Max(_delivered, _next), true);
         return closed;
     }
 
-    public void OnDisconnected() => (_next, _arriving) = (Unnumbered, null);
+    public void OnDisconnected() => _arriving = null;
 
     public void Acknowledge()
     {

@@ -21,10 +21,10 @@ internal sealed record ReplicaReport(int Shard, ulong Replica, ulong Term, ulong
 
     public long Bytes { get; init; }
 
-    /// <summary>A random number that changes when the node restarts. Release 1.3.0 reports 0.</summary>
+    /// <summary>A random number that changes when the node restarts.</summary>
     public long Process { get; init; }
 
-    /// <summary>The node's time when it reported. Release 1.3.0 reports 0.</summary>
+    /// <summary>The node's time when it reported.</summary>
     public long WallMs { get; init; }
 
     public int Node => ReplicaHost.NodeOf(new ReplicaId(Replica));

@@ -68,17 +68,13 @@ public static class SnapshotMessages
         new ReplicaId(ReadNumber(body)), new LogIndex(ReadNumber(body[8..])), ReadNumber(body[16..]) == 1);
 
     /// <inheritdoc cref="ReadOrder"/>
-    public static CopyReport? ReadReport(ReadOnlyMemory<byte> body) => body.Length < 5 * 8 ? null : new CopyReport(
+    public static CopyReport? ReadReport(ReadOnlyMemory<byte> body) => body.Length < 7 * 8 ? null : new CopyReport(
         (CopyState)ReadNumber(body), new LogIndex(ReadNumber(body[8..])), (long)ReadNumber(body[16..]),
         (long)ReadNumber(body[24..]), (long)ReadNumber(body[32..]))
     {
-        VerifiedBytes = ReadOptional(body, field: 5),
-        Limit = (CopyLimit)ReadOptional(body, field: 6) is var limit && Enum.IsDefined(limit) ? limit : default,
+        VerifiedBytes = (long)ReadNumber(body[40..]),
+        Limit = (CopyLimit)ReadNumber(body[48..]) is var limit && Enum.IsDefined(limit) ? limit : default,
     };
-
-    /// <summary>A field that releases before 1.5.0 neither send nor read, or 0.</summary>
-    public static long ReadOptional(ReadOnlyMemory<byte> body, int field) =>
-        body.Length < (field + 1) * 8 ? 0 : (long)ReadNumber(body[(field * 8)..]);
 
     /// <summary>False for bytes that are no snapshot message of this version.</summary>
     public static bool TryReadHead(

@@ -169,9 +169,8 @@ public sealed class SnapshotTraffic(ReplicaHost host)
             case SnapshotMessageType.Offer:
                 OnOffer(fromNode, key, body);
                 break;
-            case SnapshotMessageType.Progress when _sending.TryGetValue(key, out var sender):
-                sender.OnProgress(
-                    (int)SnapshotMessages.ReadNumber(body), SnapshotMessages.ReadOptional(body, field: 1));
+            case SnapshotMessageType.Progress when body.Length >= 2 * 8 && _sending.TryGetValue(key, out var sender):
+                sender.OnProgress((int)SnapshotMessages.ReadNumber(body), (long)SnapshotMessages.ReadNumber(body[8..]));
                 break;
             case SnapshotMessageType.Done when _sending.TryGetValue(key, out var sender):
                 sender.OnDone((SnapshotOutcome)SnapshotMessages.ReadNumber(body));

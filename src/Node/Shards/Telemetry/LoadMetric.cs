@@ -23,8 +23,6 @@ public enum LoadMetric : byte
     /// <summary>Reads and writes together, where they are not known apart.</summary>
     OpsPerSecond = 12,
 
-    // Releases before 1.2.0 reject a batch that contains any of the following metrics.
-
     /// <summary>The mean of the 99th percentiles of those seconds in which a node served requests.</summary>
     RequestMicrosP99 = 13,
 

@@ -5,8 +5,6 @@ public enum SeriesKind : byte
 {
     Shard = 1,
     Node = 2,
-
-    /// <summary>Releases before 1.4.0 reject a batch that contains it.</summary>
     Tenant = 3,
 
     /// <summary>The id is one of <see cref="SlotIds"/>. Releases before 1.6.0 reject a batch that contains it.

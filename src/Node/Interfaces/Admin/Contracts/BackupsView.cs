@@ -6,7 +6,7 @@ public sealed record BackupsView
     /// <summary>The shards that a node has sent since it started, the least recent first.</summary>
     public required IReadOnlyList<ShardBackupView> Shards { get; init; }
 
-    /// <summary>Nodes that are not included, because they are down, did not respond or run an older release.</summary>
+    /// <summary>Nodes that are not included, because they are down or did not respond.</summary>
     public required IReadOnlyList<string> MissingNodes { get; init; }
 }
 

@@ -27,40 +27,37 @@ public sealed record ClusterView
     public required int NodesUp { get; init; }
     public required int ShardCount { get; init; }
 
-    /// <summary>The number of shards that the cluster was bootstrapped with. Releases before 1.2.0 do not report it.
-    /// </summary>
-    public int? InitialShardCount { get; init; }
+    /// <summary>The number of shards that the cluster was bootstrapped with.</summary>
+    public int InitialShardCount { get; init; }
 
-    /// <summary>Why the cluster has that many shards, and what changes their number. Releases before 1.4.0 do not
-    /// report it.</summary>
+    /// <summary>Why the cluster has that many shards, and what changes their number.</summary>
     public string? ShardCountReason { get; init; }
 
     public required int ShardsWithoutLeader { get; init; }
 
-    /// <summary>Shards with fewer live replicas than they should have. It is null while the initial nodes are starting,
-    /// and in answers of releases before 1.4.0.</summary>
+    /// <summary>Shards with fewer live replicas than they should have. It is null while the initial nodes are starting.
+    /// </summary>
     public int? ShardsUnderReplicated { get; init; }
 
     /// <summary>The age of the newest time that the continuous backup can restore, or of the backup if there is none
     /// yet. It is null if no continuous backup is running.</summary>
     public double? BackupAgeSeconds { get; init; }
 
-    /// <summary>Null while some group has no majority, and in answers of releases before 1.4.0.</summary>
+    /// <summary>Null while some group has no majority.</summary>
     public LossToleranceView? LossTolerance { get; init; }
 
     public required int ReplicasPerShard { get; init; }
     public required int MigrationsRunning { get; init; }
 
-    /// <summary>What kept a node from serving for seconds in the last ten minutes, oldest first; none in answers of
-    /// release 1.0.0.</summary>
-    public IReadOnlyList<string> Stalls { get => field ?? []; init; }
+    /// <summary>What kept a node from serving for seconds in the last ten minutes, oldest first.</summary>
+    public IReadOnlyList<string> Stalls { get; init; } = [];
 
     public required int AlertsActive { get; init; }
 
-    /// <summary>The alerts grouped by cause, the worst first. Releases before 1.3.0 do not report it.</summary>
-    public IReadOnlyList<AlertGroupView>? Problems { get; init; }
+    /// <summary>The alerts grouped by cause, the worst first.</summary>
+    public IReadOnlyList<AlertGroupView> Problems { get; init; } = [];
 
-    /// <summary>What lies ahead; null in answers of older releases.</summary>
+    /// <summary>What lies ahead.</summary>
     public OutlookView? Outlook { get; init; }
 
     /// <summary>What came of overloads, and of forecasts of them; null before the first.</summary>

@@ -11,7 +11,7 @@ public sealed record CommandsView
 
     public required TransactionsView Transactions { get; init; }
 
-    /// <summary>Nodes that are not counted, because they are down, did not respond or run an older release.</summary>
+    /// <summary>Nodes that are not counted, because they are down or did not respond.</summary>
     public required IReadOnlyList<string> MissingNodes { get; init; }
 }
 

@@ -11,16 +11,16 @@ public sealed record CostView
     /// <summary>Of a write, on each node that follows.</summary>
     public required CostFigureView FollowerWriteMicros { get; init; }
 
-    /// <summary>Of a forwarded request, on the client's node. This and the next two are null before 1.4.0.</summary>
-    public CostFigureView? ForwardMicros { get; init; }
+    /// <summary>Of a forwarded request, on the client's node.</summary>
+    public required CostFigureView ForwardMicros { get; init; }
 
-    public CostFigureView? FollowerReadMicros { get; init; }
+    public required CostFigureView FollowerReadMicros { get; init; }
 
     /// <summary>Of a request across shards, on the node that coordinates it.</summary>
-    public CostFigureView? TransactionMicros { get; init; }
+    public required CostFigureView TransactionMicros { get; init; }
 
-    /// <summary>Of a Raft entry, on each replica. The costs of writes include it. Null before 1.4.0.</summary>
-    public double? LogEntryMicros { get; init; }
+    /// <summary>Of a Raft entry, on each replica. The costs of writes include it.</summary>
+    public double LogEntryMicros { get; init; }
 
     /// <summary>Null until writes have been measured.</summary>
     public double? WritesPerLogEntry { get; init; }
@@ -46,9 +46,9 @@ public sealed record CostFigureView(double Value, double? Error);
 /// <summary>What a node uses now, and the part of it that no shard accounts for.</summary>
 public sealed record NodeCostView(string Node, double Cores, double UnattributedCores)
 {
-    /// <summary>The work that one of its cores does, relative to the typical node. Null before 1.4.0.</summary>
-    public double? Speed { get; init; }
+    /// <summary>The work that one of its cores does, relative to the typical node.</summary>
+    public double Speed { get; init; }
 
-    /// <summary>The part of <see cref="Cores"/> that is work for its own clients. Null before 1.4.0.</summary>
-    public double? EntryCores { get; init; }
+    /// <summary>The part of <see cref="Cores"/> that is work for its own clients.</summary>
+    public double EntryCores { get; init; }
 }

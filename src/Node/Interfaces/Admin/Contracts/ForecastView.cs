@@ -45,7 +45,7 @@ public sealed record ForecastView
     /// <summary>The newest steps, oldest first: what was said of each of them 12 steps before, and what came.</summary>
     public IReadOnlyList<PastForecastView> Past { get; init; } = [];
 
-    /// <summary>On the same steps. Only in the forecast of a single shard, and not before 1.4.0.</summary>
+    /// <summary>On the same steps. Only in the forecast of a single shard.</summary>
     public IReadOnlyList<LevelForecastView>? MixAndSize { get; init; }
 }
 

@@ -9,7 +9,7 @@ public sealed record HotKeysView
     /// <summary>A key that several nodes serve has one row for each of them.</summary>
     public required IReadOnlyList<HotKeyView> Keys { get; init; }
 
-    /// <summary>Nodes whose keys are missing, because they are down, did not respond or run an older release.</summary>
+    /// <summary>Nodes whose keys are missing, because they are down or did not respond.</summary>
     public required IReadOnlyList<string> MissingNodes { get; init; }
 }
 
@@ -41,7 +41,7 @@ public sealed record BigKeysView
     /// <summary>Nodes that are still scanning their shards. Repeat the request to include their keys.</summary>
     public required IReadOnlyList<string> ScanningNodes { get; init; }
 
-    /// <summary>Nodes whose keys are missing, because they are down, did not respond or run an older release.</summary>
+    /// <summary>Nodes whose keys are missing, because they are down or did not respond.</summary>
     public required IReadOnlyList<string> MissingNodes { get; init; }
 }
 

@@ -17,7 +17,7 @@ public sealed record NodeForecastView
     /// <summary>Load of the last second, as GET /api/v1/nodes has it; null: not known.</summary>
     public double? Measured { get; init; }
 
-    /// <summary>The age of the node's latest sample. Releases before 1.3.0 do not report it.</summary>
+    /// <summary>The age of the node's latest sample.</summary>
     public long? SampleAgeMs { get; init; }
 
     /// <summary>Load that lasts, which is planned with: the middle of the last seconds, moves in flight counted as
@@ -37,7 +37,7 @@ public sealed record NodeForecastView
     public required double HighLevel { get; init; }
 
     /// <summary>Lower end of the band, as far below the median as the upper one is above it; its level is 1 less
-    /// <see cref="HighLevel"/>. Empty in answers of older releases, as all that follows from the past.</summary>
+    /// <see cref="HighLevel"/>.</summary>
     public IReadOnlyList<double> Low { get => field ?? []; init; }
 
     /// <summary>What was measured, as far back as the forecast goes ahead.</summary>
@@ -89,7 +89,7 @@ public sealed record NodeForecastView
 public sealed record ResourceForecastView(
     string Resource, double Current, double Peak, double Threshold, long? BreachUnixMsP50)
 {
-    /// <summary>In bytes, or per second for a rate. Older releases report neither this nor what follows.</summary>
+    /// <summary>In bytes, or per second for a rate.</summary>
     public double? Capacity { get; init; }
 
     /// <summary>True for memory that the stores cannot fill, because they reach their budget first.</summary>

@@ -14,7 +14,7 @@ public sealed record NodeView
     public required string Host { get; init; }
     public required int Port { get; init; }
 
-    /// <summary>Where other nodes reach it; empty in answers of older releases.</summary>
+    /// <summary>Where other nodes reach it.</summary>
     public string PeerHost { get => field ?? ""; init; }
 
     public required int PeerPort { get; init; }

@@ -7,9 +7,8 @@ public sealed record ShardView
     public required int FirstSlot { get; init; }
     public required int LastSlot { get; init; }
 
-    /// <summary>Whether the shard has a reachable leader and majority. Releases before 1.3.0 do not report it.
-    /// </summary>
-    public bool? IsAvailable { get; init; }
+    /// <summary>Whether the shard has a reachable leader and majority.</summary>
+    public bool IsAvailable { get; init; }
 
     /// <summary>Null during an election.</summary>
     public string? Leader { get; init; }

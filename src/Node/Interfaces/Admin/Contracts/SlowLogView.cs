@@ -6,8 +6,7 @@ public sealed record SlowLogView
     /// <summary>The newest entry is first. Entries of the same second are ordered by duration.</summary>
     public required IReadOnlyList<SlowCommandView> Entries { get; init; }
 
-    /// <summary>Nodes whose entries are missing, because they are down, did not respond or run an older release.
-    /// </summary>
+    /// <summary>Nodes whose entries are missing, because they are down or did not respond.</summary>
     public required IReadOnlyList<string> MissingNodes { get; init; }
 }
 

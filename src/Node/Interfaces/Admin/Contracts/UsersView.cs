@@ -14,6 +14,6 @@ public sealed record UsersView
 public sealed record UsersRestoredView(int Restored, bool DefaultKept)
 {
     /// <summary>The rules that the cluster now has for those users, because the caller's login may have been replaced.
-    /// Null from a release before 1.5.0.</summary>
-    public IReadOnlyDictionary<string, string>? Users { get; init; }
+    /// </summary>
+    public required IReadOnlyDictionary<string, string> Users { get; init; }
 }

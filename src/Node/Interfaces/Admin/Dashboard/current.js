@@ -16,13 +16,9 @@ export const namesDown = nodes => new Set(nodes.filter(node => node.state === 'd
 
 /** Returns the shard without a leader that cannot serve, and without a demand that is out of date.
  * @param {Api.ShardView} shard
- * @param {Set<string>} down
  * @returns {Api.ShardView} */
-export function currentShard(shard, down) {
-  const voters = shard.replicas.filter(replica => replica.isVoter);
-  // A controller of an older release does not report the availability.
-  const isAvailable = shard.isAvailable ?? (shard.leader !== undefined && !down.has(shard.leader)
-    && 2 * voters.filter(voter => !down.has(voter.node)).length > voters.length);
+export function currentShard(shard) {
+  const { isAvailable } = shard;
   const demand = isAvailable && shard.demand && shard.demand.ageMs <= SHARD_AGE_MS_MAX ? shard.demand : undefined;
-  return { ...shard, isAvailable, leader: isAvailable ? shard.leader : undefined, demand };
+  return { ...shard, leader: isAvailable ? shard.leader : undefined, demand };
 }

@@ -25,13 +25,13 @@ export const demandPanel = {
   id: 'demand',
   title: 'Demand',
   everyMs: state => Math.max(byRangeLength(), byClusterSize(state)),
-  async refresh({ cluster, nodes }) {
+  async refresh({ cluster }) {
     const period = await selectedPeriod(cluster);
     const top = cluster.shardCount > ROWS_MAX ? ROWS_MAX : undefined;
     const series = await readSeries('metric=opsPerSecond', period, { nowMs: cluster.unixMs, points: POINTS, top });
     const ids = series.length === top ? series.map(one => one.id) : undefined;
     const [shards, forecasts, migrations, reshards] = await Promise.all([
-      readShards(nodes, ids), period.isLive ? readIfKnown(ids ? `forecasts?shards=${ids}` : 'forecasts') : null,
+      readShards(ids), period.isLive ? readIfKnown(ids ? `forecasts?shards=${ids}` : 'forecasts') : null,
       read('migrations'), readReshards(),
     ]);
     const moves = migrations.filter((/** @type {Api.MigrationView} */ move) => move.stage === 'Done');

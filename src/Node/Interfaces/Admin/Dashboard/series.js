@@ -12,10 +12,8 @@ const BAD_REQUEST = 400;
  * @returns {Promise<Api.SeriesView[]>} */
 export async function readSeries(query, { fromMs, toMs }, { nowMs, points, top }) {
   const [last, ago] = [Math.ceil((toMs - fromMs) / 1000), Math.floor((nowMs - toMs) / 1000)];
-  const path = `series?${query}&points=${points}`;
-  // During a rolling upgrade, the controller may not know the parameters "ago" and "top" yet.
-  return await readOr(`${path}&last=${last}${ago > 0 ? `&ago=${ago}` : ''}${top ? `&top=${top}` : ''}`, BAD_REQUEST)
-    ?? await readOr(`${path}&last=${last + ago}`, BAD_REQUEST) ?? [];
+  const path = `series?${query}&points=${points}&last=${last}${ago > 0 ? `&ago=${ago}` : ''}`;
+  return await readOr(top ? `${path}&top=${top}` : path, BAD_REQUEST) ?? [];
 }
 
 /** @param {Point} point */

@@ -21,13 +21,11 @@ const ORDERS = {
   'Largest first': shard => -(shard.demand?.sizeBytes ?? 0),
 };
 
-/** @param {Api.NodeView[]} nodes
- * @param {number[]} [ids] All shards are read unless some are named. */
-export async function readShards(nodes, ids) {
+/** @param {number[]} [ids] All shards are read unless some are named. */
+export async function readShards(ids) {
   /** @type {Api.ShardView[]} */
   const shards = await read(ids ? `shards?shards=${ids}` : 'shards');
-  const down = namesDown(nodes);
-  return shards.map(shard => currentShard(shard, down));
+  return shards.map(currentShard);
 }
 
 /** @param {string} title
@@ -39,7 +37,7 @@ export function shardsPanel(title, isListed = () => true) {
   const rows = choice('Rows', ['10 rows', '100 rows', '1000 rows']);
   /** @param {import('./panels.js').State} state */
   async function refresh({ nodes }) {
-    const all = (await readShards(nodes)).filter(isListed);
+    const all = (await readShards()).filter(isListed);
     const [down, wanted, rank] = [namesDown(nodes), search.value.trim(), ORDERS[order.value]];
     const found = all.filter(({ id, replicas }) =>
       `${id}`.startsWith(wanted) || replicas.some(replica => replica.node === wanted));

@@ -51,7 +51,7 @@ internal static class MigrationViews
         var seconds = Math.Max(1, reading.UnixMs - migration.StageSinceMs) / 1000.0;
         var peer = status?.Peers.FirstOrDefault(peer => peer.Replica == migration.ToReplica);
         var copy = peer?.CatchUp;
-        // A leader of a release before 1.5.0 reports only how much of the checkpoint has arrived.
+        // Until the leader has measured a rate, the mean of the stage stands in for it.
         var rate = copy?.BytesPerSecond ?? (migration.Stage == MigrationStage.Seeding ? moved / seconds : 0);
         // The leader's estimate stays as it was when the destination stopped.
         var isStalled = status is not null && !reading.IsReachable(migration.To);

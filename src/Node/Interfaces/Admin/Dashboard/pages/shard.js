@@ -24,7 +24,7 @@ export default function shardPage(parameter) {
   const ofShard = (panel, task) => ({
     id: panel,
     async refresh(state) {
-      const [shard] = await readShards(state.nodes, [id]);
+      const [shard] = await readShards([id]);
       document.getElementById(`${panel}-panel`)?.toggleAttribute('hidden', !shard);
       return shard && task(shard, state);
     },
@@ -32,7 +32,7 @@ export default function shardPage(parameter) {
   return {
     title: `Shard ${parameter}`,
     panels: [
-      { id: 'lineage', refresh: state => showLineage(id, state) },
+      { id: 'lineage', refresh: () => showLineage(id) },
       { ...ofShard('totals', showFacts), everyMs: 1000 },
       { ...ofShard('replicas', showReplicas), title: 'Replicas' },
       rangePanel,
@@ -44,10 +44,9 @@ export default function shardPage(parameter) {
   };
 }
 
-/** @param {number} id
- * @param {State} state */
-async function showLineage(id, { nodes }) {
-  const [[shard], { reshards }] = await Promise.all([readShards(nodes, [id]), readReshards()]);
+/** @param {number} id */
+async function showLineage(id) {
+  const [[shard], { reshards }] = await Promise.all([readShards([id]), readReshards()]);
   const done = reshards.filter(one => ['Retiring', 'Done'].includes(one.stage));
   const origin = done.find(one => one.children.some(child => child.id === id));
   const end = done.find(one => one.parents.some(parent => parent.id === id));
