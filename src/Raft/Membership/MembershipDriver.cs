@@ -129,8 +129,7 @@ internal sealed class MembershipDriver(
             leading.TransferTo = ReplicaId.None;
         }
 
-        // A smaller quorum may have been reached already.
-        leader.TryCommit();
+        leader.OnQuorumChanged();
     }
 
     // Members that leave hear one last commit index, so that they learn of it and stop campaigning.

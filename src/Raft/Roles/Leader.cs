@@ -108,6 +108,14 @@ internal sealed class Leader(
         }
     }
 
+    /// <summary>A smaller quorum may have been reached already. If the leader is now alone, no reply will follow that
+    /// would confirm the reads in progress.</summary>
+    public void OnQuorumChanged()
+    {
+        TryCommit();
+        reads.Confirm(replica.Leading!);
+    }
+
     public void TryCommit()
     {
         LeaderState leading = replica.Leading!;
