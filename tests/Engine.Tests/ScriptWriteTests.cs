@@ -24,16 +24,10 @@ public class ScriptWriteTests
         Assert.Equal(reply, new ScriptedShard().Eval(code));
 
     [Fact]
-    public void Rewrites_are_limited_while_a_replica_may_store_each_of_them()
-    {
-        var shard = new ScriptedShard { Level = CommandLevel.Release12 };
-
-        Assert.Contains("2 GiB of rewritten values, which applies until", shard.Eval(SetBits));
-        Assert.Equal(":300", shard.Eval(SetBits.Replace("3000", "300")));
+    public void Rewrites_are_limited_while_a_replica_may_store_each_of_them() =>
         Assert.Contains("2 GiB of rewritten values, which applies when it changes more than 64 MiB",
             new ScriptedShard { Level = CommandLevel.Release14 }
                 .Eval("redis.call('setrange', '{b}large', 2^26, 'x') " + SetBits));
-    }
 
     [Fact]
     public void A_script_moves_a_large_backlog_within_the_budget_of_a_small_node()

@@ -30,9 +30,6 @@ internal sealed record RestoreReport
     /// <summary>Keys that were not written because the cluster has them.</summary>
     public required long KeysKept { get; init; }
 
-    /// <summary>Every restored key has a higher version than it ever had in the backed-up cluster.</summary>
-    public required bool VersionsIncrease { get; init; }
-
     /// <summary>Nothing was written, and the counts say what would have been.</summary>
     public required bool IsDryRun { get; init; }
 

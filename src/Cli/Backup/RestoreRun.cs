@@ -12,7 +12,7 @@ internal sealed class RestoreRun(RestoreOptions options, WorkProgress progress)
 {
     private readonly RestoreTally _tally = new();
     private readonly RestoreJournal _journal = new(options);
-    private readonly VersionRaiser _versions = new(options.Admin, progress);
+    private readonly VersionRaiser _versions = new(options.Admin);
 
     private readonly KeyRules _rules = new(
         options.Match is null ? null : Encoding.UTF8.GetBytes(options.Match),
@@ -144,7 +144,6 @@ internal sealed class RestoreRun(RestoreOptions options, WorkProgress progress)
             PolicyRestored = metadata.RestoresPolicy && !options.IsDryRun,
             SettingsRestored = metadata.SettingsRestored,
             KeysKept = _tally.Kept,
-            VersionsIncrease = _versions.IsPossible,
             IsDryRun = options.IsDryRun,
             UserBytes = _tally.UserBytes,
             Seconds = progress.Seconds,

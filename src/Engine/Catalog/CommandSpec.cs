@@ -46,10 +46,6 @@ public record CommandSpec(string Name, int Arity, CommandFlags Flags, string Sum
     /// too, because transactions carry them into the log.</summary>
     public int Level { get; init; }
 
-    /// <summary>Older releases have a fixed arity for the command, so they must not get its optional arguments.
-    /// </summary>
-    public bool HadFixedArity { get; init; }
-
     /// <summary>The table fills in the group of the row's family, unless the row names another.</summary>
     public string Group { get; init; } = "";
 
@@ -77,8 +73,6 @@ public record CommandSpec(string Name, int Arity, CommandFlags Flags, string Sum
     public bool Has(CommandFlags flag) => (Flags & flag) != 0;
 
     public bool TakesCount(int count) => Arity >= 0 ? count == Arity : count >= -Arity;
-
-    public int LevelFor(int count) => HadFixedArity && count > -Arity ? Features.NewerCommands.Level : Level;
 
     public KeyEnumerator KeysOf(ArgumentList arguments) => new(Keys, arguments);
 }

@@ -11,11 +11,8 @@ public static class WatchCommand
     public const string Name = "shardstore.watch";
 
     /// <summary>The command for the levels before <see cref="Features.MissingKeyWatches"/>, which returns 0 for a
-    /// missing key.</summary>
+    /// missing key. Only old log entries contain it.</summary>
     public const string OlderName = "shardstore.versions";
-
-    public static ReadOnlySpan<byte> NameAt(int level) =>
-        Features.MissingKeyWatches.IsEnabledAt(level) ? "shardstore.watch"u8 : "shardstore.versions"u8;
 
     internal static void Run(ReadContext context, ArgumentList arguments)
     {

@@ -129,8 +129,7 @@ public sealed class ScriptBatch
         (_context.Reply, _context.ScriptRun, Keys.Buffer.OnBuffered) = (request.Reply, _run, _run.Writes.OnBuffered);
         Keys.BeginRead(request, Keys.NowMs, Machine.ClockMs);
         // Only the standalone port gives scripts a ticket.
-        _run.MayPromote = !request.Ticket.IsNone && request.Spec.InnerAt == 0
-            && Features.Transactions.IsEnabledAt(request.Level);
+        _run.MayPromote = !request.Ticket.IsNone && request.Spec.InnerAt == 0;
         _context.Quotas?.Begin(request);
         Keys.Budget.Caused = default;
         var isComplete = TryExecute(request);

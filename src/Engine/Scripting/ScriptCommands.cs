@@ -147,8 +147,6 @@ internal sealed class ScriptCommands(ScriptRun run, ShardContext context)
     {
         if (!Token.TryInteger(arguments[1], out var database))
             return RespErrorText.NotAnInteger;
-        if (database != 0 && !Features.Databases.IsEnabledAt(context.Level))
-            run.Reject($"ERR database {database} {CommandLevel.Requirement(Features.Databases.Level)}");
         context.Keys.Database = (int)database;
         _reply.WriteOk();
         return null;

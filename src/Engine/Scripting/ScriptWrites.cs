@@ -17,7 +17,7 @@ internal sealed class ScriptWrites
     private const int ChangedBytesMax = 128 << 20;
 
     /// <summary>Each write of a record counts. This applies only if a replica may store every one of them: when they do
-    /// not fit into its buffer, or when it may run release 1.2.0, which has none for large entries.</summary>
+    /// not fit into its buffer.</summary>
     private const long WrittenBytesMax = 2L << 30;
 
     /// <summary>Most scripts write less, and so do not touch the shared budget.</summary>
@@ -75,12 +75,10 @@ internal sealed class ScriptWrites
         _overflowsReplicaBuffer |= buffer.HeldBytes > WriteBuffer.CoalescedBytesMax;
         if (buffer.PendingBytes > ChangedBytesMax)
             _run.RetryOrReject(Exceeded($"{ChangedBytesMax >> 20} MiB of changed data"));
-        if (_writtenBytes > WrittenBytesMax
-            && (_overflowsReplicaBuffer || !Features.CoalescedScriptWrites.IsEnabledAt(_context.Level)))
+        if (_writtenBytes > WrittenBytesMax && _overflowsReplicaBuffer)
         {
             _run.RetryOrReject(Exceeded($"{WrittenBytesMax >> 30} GiB of rewritten values, which applies ")
-                + (_overflowsReplicaBuffer ? $"when it changes more than {WriteBuffer.CoalescedBytesMax >> 20} MiB"
-                    : "until you run 'ctl upgrade finalize'"));
+                + $"when it changes more than {WriteBuffer.CoalescedBytesMax >> 20} MiB");
         }
         Reserve(addedBytes: 0);
     }

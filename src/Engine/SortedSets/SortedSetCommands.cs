@@ -114,7 +114,7 @@ internal static class SortedSetCommands
     }
 
     private static CommandSpec Ranking(string name, bool isReversed, string summary) =>
-        Read(name, -3, Fast, (c, a) => Rank(c, a, isReversed), summary) with { HadFixedArity = true };
+        Read(name, -3, Fast, (c, a) => Rank(c, a, isReversed), summary);
 
     private static void Rank(ReadContext context, ArgumentList arguments, bool isReversed)
     {

@@ -172,7 +172,7 @@ internal sealed class BatchRules(ContendedSlots contended)
     private static bool MayJoin(ClientRequest request) => request is
     {
         Forwarding: { MayCrossShards: true, RunsAlone: false },
-        Spec.Name: not (WatchCommand.Name or WatchCommand.OlderName),
+        Spec.Name: not WatchCommand.Name,
     } && !request.Spec.Has(CommandFlags.ReportsUsage);
 
     private static bool HandsOver(ClientRequest write) => HandsOver(write.Spec)

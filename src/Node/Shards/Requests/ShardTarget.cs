@@ -33,8 +33,8 @@ internal readonly record struct ShardTarget(int ShardId, int Slot)
                 return OnceCommand.InnerRefused;
             spec = inner;
         }
-        if (spec.LevelFor(arguments.Count) is var level && level > map.Level)
-            return $"ERR '{spec.Name}' {CommandLevel.Requirement(level)}";
+        if (spec.Level > map.Level)
+            return $"ERR '{spec.Name}' {CommandLevel.Requirement(spec.Level)}";
         if (spec.HasSingleKey && arguments.Count > 1 && !SortCommand.HasPatterns(spec, arguments))
             return target.Join(map, arguments[1], out target);
         foreach (var (i, _) in spec.KeysOf(arguments))

@@ -128,7 +128,7 @@ internal static class TransactionCommands
         }
         var watches = transaction.BeginWatch();
         var command = new RespArguments();
-        command.Add(WatchCommand.NameAt(session.Map.Level));
+        command.Add("shardstore.watch"u8);
         command.AddAll(arguments.Slice(1));
         new ShardFanOut(session, request, command, (shards, reply) => Keep(session, shards, reply, watches))
             .Start(target);
