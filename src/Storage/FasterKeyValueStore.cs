@@ -285,7 +285,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
     {
         if (_newest is null)
             return null;
-        FasterSnapshotSource source = new(StoreFiles.Generation(_directory, _newest.Generation), _newest)
+        FasterSnapshotSource source = new(StoreFiles.Generation(_directory, _newest.Generation), _newest, _options.Key)
         {
             OnCorruption = corruption => _damage = corruption,
         };
@@ -297,7 +297,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
     {
         if (_newest is null)
             return null;
-        CheckpointScrub scrub = new(_directory, _newest);
+        CheckpointScrub scrub = new(_directory, _newest, _options.Key);
         _readers.Add(scrub);
         return scrub;
     }

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
-using Microsoft.Win32.SafeHandles;
 using ShardStore.Storage.Checkpoints;
+using ShardStore.Storage.Encryption;
 using ShardStore.Storage.Faster;
 using ShardStore.Storage.Files;
 using ShardStore.Storage.Segments;
@@ -18,11 +18,12 @@ internal sealed class FasterSnapshotReceiver : ISnapshotReceiver
     private readonly StoreBudget _budget;
     private readonly Action<ShardLog> _completed;
     private readonly byte[] _raw = new byte[ChunkCodec.RawBytesMax];
-    private readonly SafeFileHandle _head;
+    private readonly ContentHandle _head;
     private CheckpointManifest? _manifest;
     private ArrivingLog? _log;
     private uint _snapshot;
-    private SafeFileHandle? _segment;
+    private ContentHandle? _segment;
+    private long _segmentEnd;
     private int _segmentNumber = -1;
     private bool _isSegmentCompressed;
 
@@ -34,9 +35,9 @@ internal sealed class FasterSnapshotReceiver : ISnapshotReceiver
         _options = options;
         _budget = budget;
         _completed = completed;
-        _head = File.OpenHandle(StoreFiles.Receiving(directory), FileMode.OpenOrCreate, FileAccess.ReadWrite);
+        _head = ContentHandle.Open(Name, FileMode.OpenOrCreate, FileAccess.ReadWrite, options.Key);
         LibC.SyncDirectory(directory);
-        NextChunk = (int)(RandomAccess.GetLength(_head) / ChunkCodec.RawBytesMax);
+        NextChunk = (int)(_head.Length / ChunkCodec.RawBytesMax);
         if (!TryReadManifest())
             return;
         NextChunk = HeadChunks + (int)(ReceivedLogBytes() / ChunkCodec.RawBytesMax);
@@ -46,7 +47,7 @@ internal sealed class FasterSnapshotReceiver : ISnapshotReceiver
     public int NextChunk { get; private set; }
 
     private string Name => StoreFiles.Receiving(_directory);
-    private int HeadChunks => FasterSnapshotSource.ChunksOf(RandomAccess.GetLength(_head));
+    private int HeadChunks => FasterSnapshotSource.ChunksOf(_head.Length);
     private string Generation => StoreFiles.Generation(_directory, _manifest!.Generation);
 
     public void WriteChunk(int number, ReadOnlySpan<byte> chunk)
@@ -66,13 +67,13 @@ internal sealed class FasterSnapshotReceiver : ISnapshotReceiver
     public void Complete()
     {
         if (_manifest is not { } manifest)
-            throw new StorageCorruptException(Name, RandomAccess.GetLength(_head), "a complete manifest");
+            throw new StorageCorruptException(Name, _head.Length, "a complete manifest");
         int chunks = HeadChunks + FasterSnapshotSource.ChunksOf(manifest.LogBytes);
         if (NextChunk != chunks)
             throw new StorageCorruptException(Name, 0, $"{chunks} chunks, got {NextChunk}");
         CloseSegment();
         ShardLog log = _log!.Complete();
-        StoreFiles.WriteManifest(_directory, manifest);
+        StoreFiles.WriteManifest(_directory, manifest, _options.Key);
         _head.Dispose();
         File.Delete(Name);
         LibC.SyncDirectory(_directory);
@@ -88,7 +89,7 @@ internal sealed class FasterSnapshotReceiver : ISnapshotReceiver
 
     private void WriteHead(int number, ReadOnlySpan<byte> raw)
     {
-        RandomAccess.Write(_head, raw, number * (long)ChunkCodec.RawBytesMax);
+        _head.Write(number * (long)ChunkCodec.RawBytesMax, raw);
         if (!TryReadManifest())
             return;
         DurableFile.CreateDirectory(Generation);
@@ -115,18 +116,21 @@ internal sealed class FasterSnapshotReceiver : ISnapshotReceiver
             OpenSegment((int)segment, isCompressed, isNew: offset == 0);
         if (isCompressed && !isKept)
             bytes = CompressedFrame.Encode(address, bytes, new byte[CompressedFrame.BytesMax]);
-        RandomAccess.Write(_segment!, bytes, isCompressed ? RandomAccess.GetLength(_segment!) : offset);
+        _segment!.Value.Write(isCompressed ? _segmentEnd : offset, bytes);
+        _segmentEnd += bytes.Length;
     }
 
     private bool TryReadManifest()
     {
-        long length = RandomAccess.GetLength(_head);
+        long length = _head.Length;
         if (length < sizeof(uint))
             return false;
         byte[] bytes = new byte[length];
-        RandomAccess.Read(_head, bytes, 0);
-        if (BinaryPrimitives.ReadUInt32LittleEndian(bytes) != length - sizeof(uint))
+        _head.Read(0, bytes);
+        long expected = sizeof(uint) + (long)BinaryPrimitives.ReadUInt32LittleEndian(bytes);
+        if (length != (_options.Key is null ? expected : FileCipher.Align(expected)))
             return false;
+        bytes = bytes[..(int)expected];
         _manifest = CheckpointManifest.Read(Name, bytes[sizeof(uint)..]);
         _snapshot = FasterSnapshotSource.NumberOf(bytes);
         return true;
@@ -143,9 +147,11 @@ internal sealed class FasterSnapshotReceiver : ISnapshotReceiver
         if (last < 0)
             return 0;
         FileInfo raw = new(SegmentNames.Raw(Generation, last));
-        long end = (last * _manifest!.SegmentBytes) + (raw.Exists ? raw.Length : _manifest.SegmentBytes);
+        int header = ContentHandle.HeaderBytesFor(_options.Key);
+        long end = (last * _manifest!.SegmentBytes)
+            + (raw.Exists ? Math.Max(0, raw.Length - header) : _manifest.SegmentBytes);
         int unsynced = Math.Max(_manifest.FirstSegment, last - ArrivedSegments.UnsettledMax);
-        using SegmentFiles files = new(Generation, _manifest.SegmentBytes, unsynced, last);
+        using SegmentFiles files = new(Generation, new(_manifest.SegmentBytes, _options.Key), unsynced, last);
         end = EndOfIntactPages(files, Math.Max(_manifest.FirstByte, unsynced * _manifest.SegmentBytes), end);
         using SegmentFiles.OpenFile? compressed = files.CompressedAt(end);
         if (compressed is not null)
@@ -175,9 +181,9 @@ internal sealed class FasterSnapshotReceiver : ISnapshotReceiver
         var (raw, compressed) = (SegmentNames.Raw(Generation, number), SegmentNames.Compressed(Generation, number));
         // An earlier attempt may have received the segment in the other form.
         File.Delete(isCompressed ? raw : compressed);
-        _segment = File.OpenHandle(isCompressed ? compressed : raw, isNew ? FileMode.Create : FileMode.OpenOrCreate,
-            FileAccess.ReadWrite, FileShare.ReadWrite);
-        (_segmentNumber, _isSegmentCompressed) = (number, isCompressed);
+        _segment = ContentHandle.Open(isCompressed ? compressed : raw, isNew ? FileMode.Create : FileMode.OpenOrCreate,
+            FileAccess.ReadWrite, _options.Key);
+        (_segmentNumber, _isSegmentCompressed, _segmentEnd) = (number, isCompressed, 0);
     }
 
     private void CloseSegment()

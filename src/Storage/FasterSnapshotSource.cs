@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using ShardStore.Storage.Checkpoints;
+using ShardStore.Storage.Encryption;
 using ShardStore.Storage.Segments;
 
 namespace ShardStore.Storage;
@@ -15,10 +16,10 @@ internal sealed class FasterSnapshotSource : ISnapshotSource
     private readonly byte[] _head;
     private readonly uint _snapshot;
 
-    public FasterSnapshotSource(string generation, CheckpointManifest manifest)
+    public FasterSnapshotSource(string generation, CheckpointManifest manifest, EncryptionKey? key)
     {
         _manifest = manifest;
-        _files = new SegmentFiles(generation, manifest);
+        _files = new SegmentFiles(generation, manifest, key);
         byte[] bytes = manifest.Write();
         _head = new byte[sizeof(uint) + bytes.Length];
         BinaryPrimitives.WriteInt32LittleEndian(_head, bytes.Length);

@@ -39,7 +39,7 @@ public sealed class FasterStoreEngine(StoreOptions options) : IStoreEngine
     {
         if (!Exists(directory))
             throw new IOException($"{directory}: does not contain a complete store");
-        CheckpointManifest? newest = StoreFiles.ReadNewest(directory);
+        CheckpointManifest? newest = StoreFiles.ReadNewest(directory, _options.Key);
         StoreFiles.DeleteOutdated(directory, newest, current: null);
         state = newest?.State;
         if (newest is null)
@@ -92,7 +92,7 @@ public sealed class FasterStoreEngine(StoreOptions options) : IStoreEngine
         ShardLog log = ShardLog.Recover(generation, newest, LogShape.Reopened(_options, newest), _budget);
         try
         {
-            PageChecks.Trim(generation, newest);
+            PageChecks.Trim(generation, newest, _options.Key);
         }
         catch
         {

@@ -1,4 +1,5 @@
 using System.Numerics;
+using ShardStore.Storage.Encryption;
 using ShardStore.Storage.Faster;
 
 namespace ShardStore.Storage;
@@ -44,6 +45,9 @@ public sealed record StoreOptions
     /// <summary>The stores will not be opened after a crash, so the segments that they receive are not synced.
     /// </summary>
     public bool IsTemporary { get; init; }
+
+    /// <summary>The key with which all files are encrypted, or null if none is.</summary>
+    public EncryptionKey? Key { get; init; }
 
     /// <summary>Whether cold segments are compressed.</summary>
     public bool MaySeal { get; init; }

@@ -14,8 +14,10 @@ public sealed class CrashPoints
     private readonly List<(DiskCut Cut, string Kind)> _points = [];
     private readonly HashSet<string> _stages = [];
     private readonly bool _withReshards;
+    private readonly bool _isEncrypted;
 
-    private CrashPoints(int seed, bool withReshards) => (Seed, _withReshards) = (seed, withReshards);
+    private CrashPoints(int seed, bool withReshards, bool isEncrypted) =>
+        (Seed, _withReshards, _isEncrypted) = (seed, withReshards, isEncrypted);
 
     /// <summary>What the run without a death must have seen.</summary>
     private static readonly string[] Needed =
@@ -44,12 +46,12 @@ public sealed class CrashPoints
 
     /// <summary>All points of the first seed from <paramref name="first"/> whose run has all that is needed. That run
     /// must be clean.</summary>
-    public static CrashPoints From(int first, bool withReshards = false)
+    public static CrashPoints From(int first, bool withReshards = false, bool isEncrypted = false)
     {
         var needed = withReshards ? NeededOfReshards : Needed;
         for (var seed = first; seed < first + SeedsMax; seed++)
         {
-            var found = new CrashPoints(seed, withReshards);
+            var found = new CrashPoints(seed, withReshards, isEncrypted);
             var script = Simulator.Run(found.PlanOf(null) with { OnDiskOperation = found.Note });
             if (script.Failure is not null)
                 found.Failures.Add(script.Report);
@@ -65,7 +67,7 @@ public sealed class CrashPoints
     public static int Run(SimulationArguments options)
     {
         var clock = Stopwatch.StartNew();
-        var points = From(options.First, options.Reshards);
+        var points = From(options.First, options.Reshards, new RunPlan(options.First).IsEncrypted);
         Console.WriteLine($"{points.Existing} crash points in the run of seed {points.Seed}");
         points.Try(1, options.Threads, options.Minutes);
         foreach (var line in points.Table)
@@ -115,6 +117,12 @@ public sealed class CrashPoints
         }
     }
 
-    private RunPlan PlanOf(DiskCut? cut) =>
-        new(Seed) { WithFaults = false, WithReshards = _withReshards, SafetyMicros = ScriptMicros, Cut = cut };
+    private RunPlan PlanOf(DiskCut? cut) => new(Seed)
+    {
+        WithFaults = false,
+        WithReshards = _withReshards,
+        IsEncrypted = _isEncrypted,
+        SafetyMicros = ScriptMicros,
+        Cut = cut,
+    };
 }

@@ -31,6 +31,9 @@ public sealed record RunPlan(int Seed)
     /// <summary>Whether one link after the other is cut, so that the other faults meet relayed connections.</summary>
     public bool CutsLinks => Seed % 20 is 7 or 16 or 17;
 
+    /// <summary>Whether the logs are encrypted.</summary>
+    public bool IsEncrypted { get; init; } = Seed % 11 == 7;
+
     /// <summary>Whether one of the initial nodes never starts.</summary>
     public bool LacksInitialNode => Seed % 20 is 10 or 19;
 

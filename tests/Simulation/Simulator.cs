@@ -111,6 +111,7 @@ public sealed class Simulator
     {
         RequestsInFlightMax = world.Chance(0.1) ? 4 : 1024,
         HasLeases = plan.HasLeases,
+        IsEncrypted = plan.IsEncrypted,
         StopsClocks = plan.StopsClocks ?? !plan.HasLeases,
         PipelineOrder = plan.PipelineOrder,
     };

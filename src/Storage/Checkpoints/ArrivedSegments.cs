@@ -16,6 +16,7 @@ internal sealed class ArrivedSegments : IDisposable
 
     private readonly string _directory;
     private readonly CheckpointManifest _manifest;
+    private readonly SegmentFormat _format;
     private readonly bool _syncs;
     private readonly object _gate = new();
     private readonly Task _settling;
@@ -23,9 +24,10 @@ internal sealed class ArrivedSegments : IDisposable
     private int _settledBelow;
     private Exception? _end;
 
-    public ArrivedSegments(string directory, CheckpointManifest manifest, bool syncs = true)
+    public ArrivedSegments(string directory, CheckpointManifest manifest, StoreOptions options)
     {
-        _syncs = syncs;
+        _syncs = !options.IsTemporary;
+        _format = new SegmentFormat(manifest.SegmentBytes, options.Key);
         _directory = directory;
         _manifest = manifest;
         _writtenBelow = _settledBelow = manifest.FirstSegment;
@@ -116,9 +118,9 @@ internal sealed class ArrivedSegments : IDisposable
 
     private void Settle(int segment)
     {
-        using SegmentFile file = SegmentFile.TryOpen(_directory, segment, _manifest.SegmentBytes, FileAccess.ReadWrite)
+        using SegmentFile file = SegmentFile.TryOpen(_directory, segment, _format, FileAccess.ReadWrite)
             ?? throw new FileNotFoundException($"{SegmentNames.Raw(_directory, segment)}: was not received");
         if (_syncs)
-            LibC.SyncFileInPieces(file.Handle.Pin(), file.Path);
+            LibC.SyncFileInPieces(file.Handle.Pin().Handle, file.Path);
     }
 }

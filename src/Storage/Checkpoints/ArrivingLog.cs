@@ -13,7 +13,7 @@ internal sealed class ArrivingLog : IDisposable
 
     public ArrivingLog(string directory, CheckpointManifest manifest, StoreOptions options, StoreBudget budget)
     {
-        _segments = new ArrivedSegments(directory, manifest, syncs: !options.IsTemporary);
+        _segments = new ArrivedSegments(directory, manifest, options);
         // As of the segments, a thread that waits.
         _opening = Task.Factory.StartNew(
             () =>

@@ -68,7 +68,7 @@ internal sealed class CheckpointRun
         };
         // Until the manifest is written, even a shard's only replica can rebuild the new pages from the Raft log.
         if (!isUrgent)
-            PageChecks.VerifyFrom(Log.Directory, manifest, sameLog?.TailAddress ?? 0);
+            PageChecks.VerifyFrom(Log, manifest, sameLog?.TailAddress ?? 0);
         try
         {
             if (_before is null)
@@ -76,7 +76,7 @@ internal sealed class CheckpointRun
                 LibC.SyncDirectory(DurableFile.ParentOf(_directory));
                 LibC.SyncDirectory(_directory);
             }
-            StoreFiles.WriteManifest(_directory, manifest);
+            StoreFiles.WriteManifest(_directory, manifest, Log.Shape.Key);
         }
         catch (IOException failure)
         {

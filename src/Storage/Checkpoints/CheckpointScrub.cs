@@ -1,4 +1,5 @@
 using Microsoft.Win32.SafeHandles;
+using ShardStore.Storage.Encryption;
 using ShardStore.Storage.Files;
 
 namespace ShardStore.Storage.Checkpoints;
@@ -10,6 +11,7 @@ namespace ShardStore.Storage.Checkpoints;
 internal sealed class CheckpointScrub : IScrub
 {
     private readonly CheckpointManifest _manifest;
+    private readonly EncryptionKey? _key;
     private readonly string _manifestPath;
     private readonly SafeFileHandle _manifestFile;
     private readonly SegmentFiles _files;
@@ -20,14 +22,14 @@ internal sealed class CheckpointScrub : IScrub
     /// <summary>The pages before this one may have been freed. Set by the store's owner.</summary>
     private volatile int _firstNeeded;
 
-    public CheckpointScrub(string directory, CheckpointManifest manifest)
+    public CheckpointScrub(string directory, CheckpointManifest manifest, EncryptionKey? key)
     {
-        _manifest = manifest;
+        (_manifest, _key) = (manifest, key);
         _manifestPath = StoreFiles.Manifest(directory, manifest.Number);
         _manifestFile = OpenFile(_manifestPath);
         try
         {
-            _files = new SegmentFiles(StoreFiles.Generation(directory, manifest.Generation), manifest);
+            _files = new SegmentFiles(StoreFiles.Generation(directory, manifest.Generation), manifest, key);
         }
         catch
         {
@@ -84,6 +86,7 @@ internal sealed class CheckpointScrub : IScrub
         {
             throw new StorageCorruptException(_manifestPath, 0, $"a successful read: {failure.Message}", failure);
         }
+        found = WholeFiles.Decode(_manifestPath, found, _key);
         int same = found.AsSpan().CommonPrefixLength(expected);
         return same == expected.Length && same == found.Length
             ? found.Length

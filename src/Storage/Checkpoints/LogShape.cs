@@ -1,4 +1,6 @@
 using System.Numerics;
+using ShardStore.Storage.Encryption;
+using ShardStore.Storage.Segments;
 
 namespace ShardStore.Storage.Checkpoints;
 
@@ -12,8 +14,13 @@ internal sealed record LogShape(int PageBytes, long SegmentBytes, long IndexByte
     /// </summary>
     public const int RecordOverheadBytes = 48;
 
+    /// <inheritdoc cref="StoreOptions.Key"/>
+    public EncryptionKey? Key { get; init; }
+
+    public SegmentFormat Segments => new(SegmentBytes, Key);
+
     public static LogShape New(StoreOptions options) =>
-        new(options.PageBytes, options.SegmentBytes, options.IndexBytes, options.MemoryBytes);
+        new(options.PageBytes, options.SegmentBytes, options.IndexBytes, options.MemoryBytes) { Key = options.Key };
 
     public static long IndexBytesFor(long records) =>
         Math.Min((long)BitOperations.RoundUpToPowerOf2((ulong)(records * KeyBytesInIndex)), StoreOptions.IndexBytesMax);
@@ -24,6 +31,9 @@ internal sealed record LogShape(int PageBytes, long SegmentBytes, long IndexByte
     {
         long wanted = Math.Max(options.IndexBytes, IndexBytesFor(manifest.Counters.RecordCount));
         return new LogShape(manifest.PageBytes, manifest.SegmentBytes, Math.Max(wanted, manifest.IndexBytes),
-            Math.Max(options.MemoryBytes, 8L * manifest.PageBytes));
+            Math.Max(options.MemoryBytes, 8L * manifest.PageBytes))
+        {
+            Key = options.Key,
+        };
     }
 }

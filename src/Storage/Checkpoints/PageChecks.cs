@@ -1,5 +1,5 @@
 using System.Buffers;
-using Microsoft.Win32.SafeHandles;
+using ShardStore.Storage.Encryption;
 using ShardStore.Storage.Faster;
 using ShardStore.Storage.Files;
 using ShardStore.Storage.Segments;
@@ -10,10 +10,10 @@ namespace ShardStore.Storage.Checkpoints;
 internal static class PageChecks
 {
     /// <summary>The pages from the one that holds an address.</summary>
-    public static void VerifyFrom(string directory, CheckpointManifest manifest, long address)
+    public static void VerifyFrom(ShardLog log, CheckpointManifest manifest, long address)
     {
         int firstSegment = Math.Max(manifest.FirstSegment, (int)(address / manifest.SegmentBytes));
-        using SegmentFiles files = new(directory, manifest.SegmentBytes, firstSegment, manifest.LastSegment);
+        using SegmentFiles files = new(log.Directory, log.Shape.Segments, firstSegment, manifest.LastSegment);
         byte[] page = ArrayPool<byte>.Shared.Rent(manifest.PageBytes);
         int first = (int)Math.Max(0, (address / manifest.PageBytes) - manifest.FirstPage);
         for (int index = first; index < manifest.PageCrcs.Length; index++)
@@ -47,7 +47,7 @@ internal static class PageChecks
 
     /// <summary>Cuts off what was written after the checkpoint, so that nothing old lies behind its end, and deletes
     /// what remains of a segment's interrupted compression.</summary>
-    public static void Trim(string directory, CheckpointManifest manifest)
+    public static void Trim(string directory, CheckpointManifest manifest, EncryptionKey? key)
     {
         foreach (var (segment, path) in SegmentNames.In(directory))
         {
@@ -62,9 +62,9 @@ internal static class PageChecks
             }
         }
         string last = SegmentNames.Raw(directory, manifest.LastSegment);
-        using SafeFileHandle file = File.OpenHandle(last, FileMode.Open, FileAccess.ReadWrite);
-        RandomAccess.SetLength(file, manifest.TailAddress - manifest.LastSegment * manifest.SegmentBytes);
-        LibC.SyncFile(file, last);
+        using ContentHandle file = ContentHandle.Open(last, FileMode.Open, FileAccess.ReadWrite, key);
+        file.SetLength(manifest.TailAddress - manifest.LastSegment * manifest.SegmentBytes);
+        LibC.SyncFile(file.Handle, last);
         LibC.SyncDirectory(directory);
     }
 

@@ -1,3 +1,4 @@
+using ShardStore.Storage.Encryption;
 using ShardStore.Storage.Files;
 using ShardStore.Storage.Segments;
 
@@ -9,7 +10,7 @@ namespace ShardStore.Storage.Checkpoints;
 internal sealed class SegmentFiles : IDisposable
 {
     private readonly string _directory;
-    private readonly long _segmentBytes;
+    private readonly SegmentFormat _format;
     private readonly int _first;
     private readonly int _last;
     private readonly Lock _gate = new();
@@ -18,14 +19,14 @@ internal sealed class SegmentFiles : IDisposable
     private IOException? _lost;
     private volatile bool _isDisposed;
 
-    public SegmentFiles(string directory, CheckpointManifest manifest)
-        : this(directory, manifest.SegmentBytes, manifest.FirstSegment, manifest.LastSegment)
+    public SegmentFiles(string directory, CheckpointManifest manifest, EncryptionKey? key)
+        : this(directory, new SegmentFormat(manifest.SegmentBytes, key), manifest.FirstSegment, manifest.LastSegment)
     {
     }
 
-    public SegmentFiles(string directory, long segmentBytes, int first, int last)
+    public SegmentFiles(string directory, SegmentFormat format, int first, int last)
     {
-        (_directory, _segmentBytes, _first, _last) = (directory, segmentBytes, first, last);
+        (_directory, _format, _first, _last) = (directory, format, first, last);
         Keep(last);
     }
 
@@ -55,10 +56,10 @@ internal sealed class SegmentFiles : IDisposable
     public void Read(long address, Span<byte> into)
     {
         using OpenFile open = Find(address) ?? throw new StorageCorruptException(
-            RawPathAt(address), address % _segmentBytes, "a log segment, but the file is missing");
+            RawPathAt(address), address % _format.Bytes, "a log segment, but the file is missing");
         if (open.File.Read(address, into) is var read && read < into.Length)
         {
-            throw new StorageCorruptException(open.File.Path, (address % _segmentBytes) + read,
+            throw new StorageCorruptException(open.File.Path, (address % _format.Bytes) + read,
                 $"{into.Length - read} more bytes, but the file ends");
         }
     }
@@ -104,10 +105,10 @@ internal sealed class SegmentFiles : IDisposable
         Reclaimer.Queue(Dispose);
     }
 
-    private string RawPathAt(long address) => SegmentNames.Raw(_directory, (int)(address / _segmentBytes));
+    private string RawPathAt(long address) => SegmentNames.Raw(_directory, (int)(address / _format.Bytes));
 
     private SegmentFile? TryOpen(int segment) =>
-        Covers(segment) ? SegmentFile.TryOpen(_directory, segment, _segmentBytes, FileAccess.Read) : null;
+        Covers(segment) ? SegmentFile.TryOpen(_directory, segment, _format, FileAccess.Read) : null;
 
     private void Keep(int segment)
     {
@@ -126,7 +127,7 @@ internal sealed class SegmentFiles : IDisposable
 
     private OpenFile? Find(long address)
     {
-        int segment = (int)(address / _segmentBytes);
+        int segment = (int)(address / _format.Bytes);
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);

@@ -1,5 +1,7 @@
 using System.Globalization;
+using ShardStore.Storage.Encryption;
 using ShardStore.Storage.Files;
+using ShardStore.Storage.Segments;
 
 namespace ShardStore.Storage.Checkpoints;
 
@@ -20,14 +22,22 @@ internal static class StoreFiles
 
     /// <summary>The newest manifest. A damaged one is an error even beside an older good one: the log entries after
     /// the older one may be gone, so going back to it would lose acknowledged writes without a word.</summary>
-    public static CheckpointManifest? ReadNewest(string directory)
+    public static CheckpointManifest? ReadNewest(string directory, EncryptionKey? key)
     {
         string? newest = Manifests(directory).LastOrDefault();
-        return newest is null ? null : CheckpointManifest.Read(newest, File.ReadAllBytes(newest));
+        return newest is null ? null
+            : CheckpointManifest.Read(newest, WholeFiles.Decode(newest, File.ReadAllBytes(newest), key));
     }
 
-    public static void WriteManifest(string directory, CheckpointManifest manifest) =>
-        DurableFile.Write(Manifest(directory, manifest.Number), manifest.Write());
+    public static void WriteManifest(string directory, CheckpointManifest manifest, EncryptionKey? key)
+    {
+        string path = Manifest(directory, manifest.Number);
+        DurableFile.Write(path, WholeFiles.Encode(path, manifest.Write(), key));
+    }
+
+    /// <summary>Whether a file is one of the <see cref="WholeFiles"/>. The others are accessed at offsets.</summary>
+    public static bool IsWrittenWhole(string path) =>
+        Path.GetFileName(path).StartsWith(ManifestPrefix, StringComparison.Ordinal) || SegmentNames.IsHints(path);
 
     /// <summary>Deletes what the newest checkpoint does not need. <paramref name="current"/> is the generation in
     /// use, which may be newer than the manifest's, or null while opening.</summary>

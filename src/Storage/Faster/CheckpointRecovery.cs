@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using FASTER.core;
 using ShardStore.Storage.Checkpoints;
+using ShardStore.Storage.Encryption;
 using ShardStore.Storage.Segments;
 
 namespace ShardStore.Storage.Faster;
@@ -35,17 +36,17 @@ internal static class CheckpointRecovery
         if (!File.Exists(path) || !(File.Exists(SegmentNames.Compressed(log.Directory, segment))
             || File.Exists(SegmentNames.Raw(log.Directory, segment))))
             return false;
-        if (SegmentHints.TryLoad(ReadOrNothing(path), segment, manifest, log))
+        if (SegmentHints.TryLoad(ReadOrNothing(path, log.Shape.Key), segment, manifest, log))
             return true;
         File.Delete(path);
         return false;
     }
 
-    private static byte[] ReadOrNothing(string path)
+    private static byte[] ReadOrNothing(string path, EncryptionKey? key)
     {
         try
         {
-            return File.ReadAllBytes(path);
+            return WholeFiles.TryDecode(path, File.ReadAllBytes(path), key) ?? [];
         }
         catch (IOException)
         {
@@ -55,7 +56,7 @@ internal static class CheckpointRecovery
 
     private static void ReadSegment(ShardLog log, CheckpointManifest manifest, int segment, long head)
     {
-        using SegmentFiles files = new(log.Directory, manifest.SegmentBytes, segment, segment);
+        using SegmentFiles files = new(log.Directory, log.Shape.Segments, segment, segment);
         byte[] buffer = ArrayPool<byte>.Shared.Rent(manifest.PageBytes);
         long start = Math.Max(manifest.FirstByte, segment * manifest.SegmentBytes);
         long end = Math.Min(manifest.TailAddress, (segment + 1) * manifest.SegmentBytes);

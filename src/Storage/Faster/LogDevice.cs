@@ -1,7 +1,9 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using FASTER.core;
+using ShardStore.Storage.Encryption;
 using ShardStore.Storage.Files;
+using ShardStore.Storage.Segments;
 
 namespace ShardStore.Storage.Faster;
 
@@ -10,7 +12,7 @@ namespace ShardStore.Storage.Faster;
 /// write, so the first failure is kept here and every later use of the store throws it. FASTER's requests to delete
 /// segments are not followed: the newest checkpoint may need them; <see cref="LogFiles.DeleteBelow"/> does it later.
 /// Every read is verified against <see cref="Checksums"/>, so FASTER never sees a corrupt byte.</summary>
-internal sealed class LogDevice(string directory, int pageBytes, long segmentBytes, StoreBudget budget)
+internal sealed class LogDevice(string directory, int pageBytes, SegmentFormat segments, StoreBudget budget)
     : StorageDeviceBase(Path.Combine(directory, "log"), Sector, -1)
 {
     public const uint Sector = 512;
@@ -31,7 +33,7 @@ internal sealed class LogDevice(string directory, int pageBytes, long segmentByt
     private long _cacheKey;
     private Func<long> _head = () => 0;
 
-    public LogFiles Files { get; } = new(directory, segmentBytes);
+    public LogFiles Files { get; } = new(directory, segments);
 
     public LogChecksums Checksums { get; } = new(pageBytes);
 
@@ -133,7 +135,7 @@ internal sealed class LogDevice(string directory, int pageBytes, long segmentByt
     public override void RemoveSegmentAsync(int segment, AsyncCallback callback, IAsyncResult result) =>
         callback(result);
 
-    public override long GetFileSize(int segment) => RandomAccess.GetLength(Files.ForWriting(segment));
+    public override long GetFileSize(int segment) => Files.ForWriting(segment).Length;
 
     /// <summary>Makes every write that has ended durable, with the names of new files.</summary>
     public void Sync()
@@ -146,7 +148,7 @@ internal sealed class LogDevice(string directory, int pageBytes, long segmentByt
             foreach (int segment in _dirty.Keys)
             {
                 if (_dirty.TryRemove(segment, out _))
-                    LibC.SyncFileInPieces(Files.ForWriting(segment), Files.PathOf(segment));
+                    LibC.SyncFileInPieces(Files.ForWriting(segment).Handle, Files.PathOf(segment));
             }
             Files.SyncDirectory();
         }
@@ -202,14 +204,15 @@ internal sealed class LogDevice(string directory, int pageBytes, long segmentByt
             // FASTER may mark a record as superseded during the write, so the file and the checksums share one copy.
             byte[] copy = ArrayPool<byte>.Shared.Rent(length);
             new ReadOnlySpan<byte>((void*)source, length).CopyTo(copy);
-            RandomAccess.Write(Files.ForWriting(segment), copy.AsSpan(0, length), offset);
+            ContentHandle file = Files.ForWriting(segment);
+            file.Write(offset, copy.AsSpan(0, length));
             if (!HasFailed)
                 Checksums.Append((segment * SegmentSize) + offset, copy.AsSpan(0, length));
             ArrayPool<byte>.Shared.Return(copy);
             _dirty[segment] = true;
             if ((Interlocked.Add(ref _unsyncedBytes, length) > UnsyncedBytesMax || _isWritingThrough)
                 && budget.FreeBytes > -ExcessBytesMax)
-                LibC.WriteBack(Files.PathOf(segment), offset, length);
+                LibC.WriteBack(Files.PathOf(segment), file.PositionOf(offset), length);
         }
         catch (Exception failure)
             when (failure is IOException or UnauthorizedAccessException or ObjectDisposedException)

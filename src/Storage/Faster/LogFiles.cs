@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Microsoft.Win32.SafeHandles;
+using ShardStore.Storage.Encryption;
 using ShardStore.Storage.Files;
 using ShardStore.Storage.Segments;
 
@@ -7,7 +7,7 @@ namespace ShardStore.Storage.Faster;
 
 /// <summary>The open segments of a running log, and every change to the names in its directory. No name changes after
 /// <see cref="Dispose"/>, because the directory may then be deleted, or belong to another store. Thread-safe.</summary>
-internal sealed class LogFiles(string directory, long segmentBytes) : IDisposable
+internal sealed class LogFiles(string directory, SegmentFormat format) : IDisposable
 {
     private readonly ConcurrentDictionary<int, SegmentFile> _open = new();
 
@@ -24,10 +24,10 @@ internal sealed class LogFiles(string directory, long segmentBytes) : IDisposabl
 
     /// <summary>Does not look at the disk, so it is false for a segment that has not been read.</summary>
     public bool IsCompressedAt(long address) =>
-        _open.TryGetValue((int)(address / segmentBytes), out SegmentFile? file) && file.IsCompressed;
+        _open.TryGetValue((int)(address / format.Bytes), out SegmentFile? file) && file.IsCompressed;
 
     /// <summary>Creates the segment if necessary.</summary>
-    public SafeFileHandle ForWriting(int segment)
+    public ContentHandle ForWriting(int segment)
     {
         SegmentFile file = Open(segment, creates: true);
         Invariant.Check(!file.IsCompressed, "a sealed segment is never written again");
@@ -48,7 +48,7 @@ internal sealed class LogFiles(string directory, long segmentBytes) : IDisposabl
     /// <inheritdoc cref="SegmentFile.Read"/>
     public int Read(long address, Span<byte> into)
     {
-        int segment = (int)(address / segmentBytes);
+        int segment = (int)(address / format.Bytes);
         try
         {
             return Open(segment, creates: false).Read(address, into);
@@ -62,7 +62,7 @@ internal sealed class LogFiles(string directory, long segmentBytes) : IDisposabl
 
     /// <inheritdoc cref="SegmentFile.ReadAhead"/>
     public void ReadAhead(long address, int length) =>
-        Open((int)(address / segmentBytes), creates: false).ReadAhead(address, length);
+        Open((int)(address / format.Bytes), creates: false).ReadAhead(address, length);
 
     /// <summary>Makes the names of new segments durable.</summary>
     public void SyncDirectory()
@@ -85,13 +85,13 @@ internal sealed class LogFiles(string directory, long segmentBytes) : IDisposabl
     /// <summary>Frees the disk space of a raw segment's bytes below an address, in the background.</summary>
     public void PunchBelow(long address)
     {
-        var (segment, length) = Math.DivRem(address, segmentBytes);
+        var (segment, length) = Math.DivRem(address, format.Bytes);
         if (length == 0 || LibC.TryOpenForWriting(SegmentNames.Raw(directory, (int)segment)) is not { } file)
             return;
         Reclaimer.Queue(() =>
         {
             using (file)
-                LibC.PunchHole(file, length);
+                LibC.PunchHole(file, ContentHandle.HeaderBytesFor(format.Key), length);
         });
     }
 
@@ -138,7 +138,7 @@ internal sealed class LogFiles(string directory, long segmentBytes) : IDisposabl
 
     private SegmentFile OpenNew(int segment, bool creates) => ChangeNames(() => _open.GetOrAdd(segment, _ =>
     {
-        if (SegmentFile.TryOpen(directory, segment, segmentBytes, FileAccess.ReadWrite) is { } existing)
+        if (SegmentFile.TryOpen(directory, segment, format, FileAccess.ReadWrite) is { } existing)
         {
             existing.Handle.Share();
             return existing;
@@ -146,6 +146,6 @@ internal sealed class LogFiles(string directory, long segmentBytes) : IDisposabl
         if (!creates)
             throw new StorageCorruptException(PathOf(segment), 0, "a log segment, but the file is missing");
         _isDirectoryDirty = true;
-        return SegmentFile.Create(directory, segment, segmentBytes);
+        return SegmentFile.Create(directory, segment, format);
     }));
 }

@@ -55,7 +55,7 @@ internal sealed class SegmentHints(int segment, long segmentBytes)
         }
     }
 
-    public void WriteTo(Stream file)
+    public void WriteTo(Action<ReadOnlySpan<byte>> append)
     {
         uint crc = 0;
         Write<Header>([new(Magic, Version, segment, _entries.Count, _expiries.Count, _counts.Length)]);
@@ -67,7 +67,7 @@ internal sealed class SegmentHints(int segment, long segmentBytes)
 
         void Write<T>(ReadOnlySpan<T> items) where T : struct
         {
-            file.Write(MemoryMarshal.AsBytes(items));
+            append(MemoryMarshal.AsBytes(items));
             crc = Crc32C.Compute(MemoryMarshal.AsBytes(items), crc);
         }
     }

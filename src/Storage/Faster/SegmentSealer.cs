@@ -1,5 +1,6 @@
 using System.Buffers;
 using ShardStore.Storage.Background;
+using ShardStore.Storage.Encryption;
 using ShardStore.Storage.Files;
 using ShardStore.Storage.Segments;
 using ShardStore.Storage.Space;
@@ -136,9 +137,19 @@ internal sealed class SegmentSealer(
         }
         ArrayPool<byte>.Shared.Return(rented);
         // Hints are verified when they are used, so they need no sync.
-        using TemporaryFile file = new(Files, SegmentNames.Temporary(log.Directory, segment));
-        hints.WriteTo(file.Stream);
-        file.Publish(SegmentNames.Hints(log.Directory, segment));
+        using TemporaryFile file = new(Files, SegmentNames.Temporary(log.Directory, segment), key: null);
+        string path = SegmentNames.Hints(log.Directory, segment);
+        if (log.Shape.Key is { } key)
+        {
+            ArrayBufferWriter<byte> bytes = new();
+            hints.WriteTo(part => bytes.Write(part));
+            file.Append(WholeFiles.Encode(path, bytes.WrittenSpan.ToArray(), key));
+        }
+        else
+        {
+            hints.WriteTo(file.Append);
+        }
+        file.Publish(path);
     }
 
     private static int CompressedSize(ReadOnlySpan<byte> bytes) => CompressedFrame.EncodeBlock(
@@ -149,15 +160,15 @@ internal sealed class SegmentSealer(
         using DiskClaim? claim = space.Account is { } account ? new(account) : null;
         if (claim?.TryCover(_segmentBytes, DiskUse.Checkpoint) == false)
             throw new IOException($"the disk has no room for a compressed copy of {Files.PathOf(segment)}");
-        using TemporaryFile file = new(Files, SegmentNames.Temporary(log.Directory, segment));
+        using TemporaryFile file = new(Files, SegmentNames.Temporary(log.Directory, segment), log.Shape.Key);
         foreach (long address in PagesOf(segment))
         {
-            WriteFrames(address, page.Span, file.Stream);
+            WriteFrames(address, page.Span, file);
             yield return address;
         }
-        LibC.SyncFileInPieces(file.Stream.SafeFileHandle, file.Stream.Name);
+        file.Sync();
         using (SegmentFile written = Reread(
-            () => SegmentFile.OpenCompressed(file.Stream.Name, segment, _segmentBytes, FileAccess.Read)))
+            () => SegmentFile.OpenCompressed(file.Path, segment, log.Shape.Segments, FileAccess.Read)))
         {
             foreach (long address in PagesOf(segment))
             {
@@ -172,12 +183,12 @@ internal sealed class SegmentSealer(
         Files.Delete(segment, SegmentNames.Raw(log.Directory, segment));
     }
 
-    private void WriteFrames(long address, Span<byte> page, FileStream file)
+    private void WriteFrames(long address, Span<byte> page, TemporaryFile file)
     {
         byte[] frame = ArrayPool<byte>.Shared.Rent(CompressedFrame.BytesMax);
         log.Device.ReadPage(address, page);
         for (int at = 0; at < page.Length; at += CompressedFrame.RawBytes)
-            file.Write(CompressedFrame.Encode(address + at, page[at..], frame));
+            file.Append(CompressedFrame.Encode(address + at, page[at..], frame));
         ArrayPool<byte>.Shared.Return(frame);
     }
 
@@ -213,23 +224,34 @@ internal sealed class SegmentSealer(
         Enumerable.Sequence(segment * _segmentBytes, ((segment + 1) * _segmentBytes) - 1, _pageBytes);
 
     /// <summary>Is deleted unless it has been published under its final name.</summary>
-    private sealed class TemporaryFile(LogFiles files, string path) : IDisposable
+    private sealed class TemporaryFile(LogFiles files, string path, EncryptionKey? key) : IDisposable
     {
+        private readonly ContentHandle _file =
+            files.ChangeNames(() => ContentHandle.Open(path, FileMode.Create, FileAccess.ReadWrite, key));
+
+        private long _length;
         private bool _isPublished;
 
-        public FileStream Stream { get; } = files.ChangeNames(
-            () => new FileStream(path, FileMode.Create, FileAccess.Write, FileShare.Read, bufferSize: 0));
+        public string Path => path;
+
+        public void Append(ReadOnlySpan<byte> bytes)
+        {
+            _file.Write(_length, bytes);
+            _length += bytes.Length;
+        }
+
+        public void Sync() => LibC.SyncFileInPieces(_file.Handle, path);
 
         public void Publish(string name)
         {
-            Stream.Dispose();
+            _file.Dispose();
             files.ChangeNames(() => File.Move(path, name, overwrite: true));
             _isPublished = true;
         }
 
         public void Dispose()
         {
-            Stream.Dispose();
+            _file.Dispose();
             if (!_isPublished)
                 files.ChangeNames(() => DiskFileSystem.Unlink(path));
         }

@@ -27,7 +27,7 @@ internal sealed class ShardLog : IDisposable
         Directory = directory;
         Generation = generation;
         Shape = shape;
-        _device = new LogDevice(directory, shape.PageBytes, shape.SegmentBytes, budget);
+        _device = new LogDevice(directory, shape.PageBytes, shape.Segments, budget);
         _faster = new FasterKV<SpanByte, SpanByte>(new FasterKVSettings<SpanByte, SpanByte>
         {
             LogDevice = _device,

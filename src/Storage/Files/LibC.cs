@@ -153,9 +153,9 @@ internal static partial class LibC
             _ = Madvise(from, to - from, advice);
     }
 
-    /// <summary>Frees the disk space of the first bytes of a file, if the file system supports that.</summary>
-    public static void PunchHole(SafeFileHandle handle, long length) =>
-        _ = Fallocate(handle, PunchHoleAndKeepSize, 0, length);
+    /// <summary>Frees the disk space of a part of a file, if the file system supports that.</summary>
+    public static void PunchHole(SafeFileHandle handle, long offset, long length) =>
+        _ = Fallocate(handle, PunchHoleAndKeepSize, offset, length);
 
     private static SafeFileHandle? TryOpen(string path, int flags) =>
         Open(path, flags | CloseOnExec) is >= 0 and var descriptor ? new(descriptor, ownsHandle: true) : null;

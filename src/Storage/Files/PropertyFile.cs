@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using ShardStore.Storage.Encryption;
 
 namespace ShardStore.Storage.Files;
 
@@ -11,9 +12,9 @@ public static class PropertyFile
     private const int CrcBytes = sizeof(uint);
 
     /// <summary>Returns null if the file is missing or corrupt.</summary>
-    public static Dictionary<string, string>? TryRead(string path)
+    public static Dictionary<string, string>? TryRead(string path, EncryptionKey? key = null)
     {
-        byte[] bytes = File.Exists(path) ? File.ReadAllBytes(path) : [];
+        byte[] bytes = File.Exists(path) ? WholeFiles.TryDecode(path, File.ReadAllBytes(path), key) ?? [] : [];
         if (bytes.Length < sizeof(int) + CrcBytes || Crc32C.Compute(bytes.AsSpan(..^CrcBytes))
             != BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(^CrcBytes)))
             return null;
@@ -24,7 +25,7 @@ public static class PropertyFile
         return values;
     }
 
-    public static void Write(string path, IReadOnlyDictionary<string, string> values)
+    public static void Write(string path, IReadOnlyDictionary<string, string> values, EncryptionKey? key = null)
     {
         using MemoryStream bytes = new();
         using BinaryWriter writer = new(bytes, Encoding.UTF8);
@@ -35,6 +36,6 @@ public static class PropertyFile
             writer.Write(value);
         }
         writer.Write(Crc32C.Compute(bytes.ToArray()));
-        DurableFile.Publish(path, bytes.ToArray(), replaces: true);
+        DurableFile.Publish(path, WholeFiles.Encode(path, bytes.ToArray(), key), replaces: true);
     }
 }

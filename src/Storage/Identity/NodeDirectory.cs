@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using ShardStore.Storage.Encryption;
 using ShardStore.Storage.Files;
 using ShardStore.Storage.Segments;
 
@@ -7,13 +8,15 @@ namespace ShardStore.Storage.Identity;
 
 /// <summary>A node's data directory: locked by this process, and bound to one node of one cluster by its file
 /// "identity". On disk: magic u32, version u8, node number u64, cluster id, name and, from version 2, disk id (each
-/// length u8, UTF-8), in version 3 the finalized level u8, CRC32C u32. Version 3 is written only once there is such a
-/// level, because releases before 1.3.0 refuse it. What does not fit is refused; nothing is ever overwritten or deleted
-/// because of it.</summary>
+/// length u8, UTF-8), from version 3 the finalized level u8, in version 4 the <see cref="WrappedKey"/> (two texts and a
+/// flag), CRC32C u32. Version 3 is written only once there is such a level, because releases before 1.3.0 refuse it,
+/// and version 4 only with a key, because releases before 1.6.0 refuse it. What does not fit is refused; nothing is
+/// ever overwritten or deleted because of it.</summary>
 public sealed class NodeDirectory : IDisposable
 {
     private const uint Magic = 0x4449_5353; // "SSID"
-    private const byte Version = 3;
+    private const byte Version = 4;
+    private const byte VersionWithoutKey = 3;
     private const byte VersionWithoutLevel = 2;
     private const byte VersionWithoutDisk = 1;
     private const int DiskIdDigits = 16;
@@ -25,6 +28,9 @@ public sealed class NodeDirectory : IDisposable
 
     private readonly DirectoryLock _lock;
     private readonly bool _wasFree;
+
+    /// <summary>Different threads raise the level and rotate the key, and neither may undo the other.</summary>
+    private readonly Lock _changing = new();
 
     private NodeDirectory(string path, DirectoryLock taken)
     {
@@ -80,6 +86,7 @@ public sealed class NodeDirectory : IDisposable
                 ? known.DiskId
                 : RandomNumberGenerator.GetHexString(DiskIdDigits, lowercase: true),
             FinalizedLevel = Identity?.FinalizedLevel ?? wanted.FinalizedLevel,
+            Key = Identity?.Key,
         };
         Store(bound);
         // Releases before 1.6.0 created their files with the umask of the shell.
@@ -88,7 +95,10 @@ public sealed class NodeDirectory : IDisposable
 
     /// <summary>Records that the directory may hold the formats of <paramref name="level"/> from now on.</summary>
     public void RaiseLevel(int level) =>
-        Store(Identity! with { FinalizedLevel = Math.Max(level, Identity.FinalizedLevel) });
+        Change(identity => identity with { FinalizedLevel = Math.Max(level, identity.FinalizedLevel) });
+
+    /// <summary>Atomically stores the data key, or replaces it by the same one under another master key.</summary>
+    public void SetKey(WrappedKey key) => Change(identity => identity with { Key = key });
 
     /// <summary>For a start that went no further: a directory that was free before it is free again, and so fit for a
     /// node of another cluster.</summary>
@@ -120,6 +130,12 @@ public sealed class NodeDirectory : IDisposable
     }
 
     public void Dispose() => _lock.Dispose();
+
+    private void Change(Func<NodeIdentity, NodeIdentity> change)
+    {
+        lock (_changing)
+            Store(change(Identity!));
+    }
 
     private void Store(NodeIdentity identity)
     {
@@ -170,13 +186,21 @@ public sealed class NodeDirectory : IDisposable
         using MemoryStream bytes = new();
         using BinaryWriter writer = new(bytes);
         writer.Write(Magic);
-        writer.Write(identity.FinalizedLevel > 0 ? Version : VersionWithoutLevel);
+        byte version = identity.Key is not null ? Version
+            : identity.FinalizedLevel > 0 ? VersionWithoutKey : VersionWithoutLevel;
+        writer.Write(version);
         writer.Write(identity.NodeNumber);
         WriteText(writer, "cluster id", identity.ClusterId);
         WriteText(writer, "node name", identity.NodeName);
         WriteText(writer, "disk id", identity.DiskId);
-        if (identity.FinalizedLevel > 0)
+        if (version > VersionWithoutLevel)
             writer.Write(checked((byte)identity.FinalizedLevel));
+        if (identity.Key is { } key)
+        {
+            WriteText(writer, "master key id", key.MasterId);
+            WriteText(writer, "wrapped key", key.Base64);
+            writer.Write(key.IsConverting);
+        }
         writer.Flush();
         writer.Write(Crc32C.Compute(bytes.ToArray()));
         writer.Flush();
@@ -217,6 +241,8 @@ public sealed class NodeDirectory : IDisposable
         {
             DiskId = version == VersionWithoutDisk ? "" : ReadText(reader),
             FinalizedLevel = version > VersionWithoutLevel ? reader.ReadByte() : 0,
+            Key = version > VersionWithoutKey
+                ? new WrappedKey(ReadText(reader), ReadText(reader), reader.ReadBoolean()) : null,
         };
     }
 
@@ -239,4 +265,7 @@ public sealed record NodeIdentity(string ClusterId, string NodeName, ulong NodeN
     /// <summary>The command level that a release must support to open the directory; 0 until the cluster has been
     /// finalized at one.</summary>
     public int FinalizedLevel { get; init; }
+
+    /// <summary>Null unless the directory is encrypted.</summary>
+    public WrappedKey? Key { get; init; }
 }

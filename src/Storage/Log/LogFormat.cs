@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using ShardStore.Storage.Encryption;
 using ShardStore.Storage.Files;
 
 namespace ShardStore.Storage.Log;
@@ -18,12 +19,15 @@ internal static class LogFormat
     public const int BatchHeaderBytes = 32;
     public const int RecordHeaderBytes = 40;
     public const int Alignment = 8;
+
+    /// <summary>In an encrypted log, a batch ends with a block of the cipher, so the next one does not touch it.
+    /// </summary>
+    public const int AlignmentMax = FileCipher.BlockBytes;
+
     public const int StateBytesMax = 64 * 1024;
     public const int BatchBytesMax = 1 << 30;
     public const uint SegmentMagic = 0x474C5353; // "SSLG"
     public const uint BatchMagic = 0x424C5353; // "SSLB"
-
-    public static int Align(int bytes) => (bytes + Alignment - 1) & -Alignment;
 
     public static uint Seed(ulong salt) => (uint)(salt ^ (salt >> 32));
 

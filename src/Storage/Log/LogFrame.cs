@@ -1,10 +1,12 @@
+using ShardStore.Storage.Encryption;
 using ShardStore.Storage.Files;
 
 namespace ShardStore.Storage.Log;
 
 /// <summary>A batch as bytes, in a buffer that is used again, with the place of each record in it. Large payloads are
-/// not copied into the buffer: they are written from where they are.</summary>
-internal sealed class LogFrame(ulong salt)
+/// not copied into the buffer: they are written from where they are. For an encrypted log they are copied, because the
+/// buffer is encrypted in place.</summary>
+internal sealed class LogFrame(ulong salt, bool isEncrypted)
 {
     private const int BytesMin = 64 * 1024;
     private const int BytesKept = 8 * 1024 * 1024;
@@ -16,15 +18,18 @@ internal sealed class LogFrame(ulong salt)
     private byte[] _bytes = new byte[BytesMin];
     private int _used;
     private int _records;
+    private ulong _sequence;
 
     public int Length { get; private set; }
+
+    private Span<byte> Body => _bytes.AsSpan(LogFormat.BatchHeaderBytes.._used);
 
     /// <summary>Offset of a record from the start of the frame.</summary>
     public int OffsetOf(int record) => _offsets[record];
 
     public void Begin(long recordBytes)
     {
-        var bytes = recordBytes + LogFormat.BatchHeaderBytes + LogFormat.Alignment;
+        var bytes = recordBytes + LogFormat.BatchHeaderBytes + LogFormat.AlignmentMax;
         if (bytes > LogFormat.BatchBytesMax)
             throw new ArgumentException($"a batch of {bytes} bytes is too large; the limit is "
                 + $"{LogFormat.BatchBytesMax}");
@@ -41,7 +46,7 @@ internal sealed class LogFrame(ulong salt)
     {
         _offsets.Add(Length);
         LogRecordCodec.WriteHeader(Take(LogFormat.RecordHeaderBytes), salt, sequence, operation);
-        if (operation.Payload.Length < ApartBytesMin)
+        if (operation.Payload.Length < ApartBytesMin || isEncrypted)
         {
             operation.Payload.Span.CopyTo(Take(operation.Payload.Length));
         }
@@ -55,15 +60,31 @@ internal sealed class LogFrame(ulong salt)
 
     public void End(ulong sequence)
     {
-        Take(LogFormat.Align(Length) - Length).Clear();
-        var nonZeroBytes = LogFormat.CountNonZero(_bytes.AsSpan(LogFormat.BatchHeaderBytes.._used));
+        Take(-Length & ((isEncrypted ? LogFormat.AlignmentMax : LogFormat.Alignment) - 1)).Clear();
+        _sequence = sequence;
+    }
+
+    /// <summary>May be called only once for a batch.</summary>
+    public void WriteTo(IFile file, long offset)
+    {
+        // The header counts the non-zero bytes that the disk gets, so the body must be encrypted before it.
+        var encrypted = file as EncryptedFile;
+        encrypted?.Cipher.Encrypt(offset + LogFormat.BatchHeaderBytes, Body);
+        WriteHeader();
+        encrypted?.Cipher.Encrypt(offset, _bytes.AsSpan(0, LogFormat.BatchHeaderBytes));
+        WriteStored(encrypted?.Ciphertext ?? file, offset);
+    }
+
+    private void WriteHeader()
+    {
+        var nonZeroBytes = LogFormat.CountNonZero(Body);
         foreach (var (_, payload) in _apart)
             nonZeroBytes += LogFormat.CountNonZero(payload.Span);
         LogFormat.WriteBatchHeader(
-            _bytes, salt, new(sequence, _records, Length - LogFormat.BatchHeaderBytes, nonZeroBytes));
+            _bytes, salt, new(_sequence, _records, Length - LogFormat.BatchHeaderBytes, nonZeroBytes));
     }
 
-    public void WriteTo(IFile file, long offset)
+    private void WriteStored(IFile file, long offset)
     {
         if (_apart.Count == 0)
         {

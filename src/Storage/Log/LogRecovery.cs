@@ -104,7 +104,7 @@ internal sealed class LogRecovery(IFileSystem files, string directory, AppendLog
     // synced. Anything else without a header is damage.
     private void DiscardUnfinished(IFile file, bool isNewest)
     {
-        var isEmpty = FirstNonZero(new LogSegmentWindow(file), LogFormat.SegmentHeaderBytes) < 0;
+        var isEmpty = FirstNonZero(LogSegmentWindow.OfStored(file), LogFormat.SegmentHeaderBytes) < 0;
         file.Dispose();
         if (!isNewest || !isEmpty)
             throw new StorageCorruptException(file.Path, 0, "a segment header");
@@ -153,7 +153,7 @@ internal sealed class LogRecovery(IFileSystem files, string directory, AppendLog
                 return false;
             body = body[(LogFormat.RecordHeaderBytes + payloadBytes)..];
         }
-        return body.Length < LogFormat.Alignment && !body.ContainsAnyExcept((byte)0);
+        return body.Length < LogFormat.AlignmentMax && !body.ContainsAnyExcept((byte)0);
     }
 
     private void ApplyBatch(ReadOnlySpan<byte> body, LogBatchHeader header, LogSegment segment)
@@ -186,7 +186,7 @@ internal sealed class LogRecovery(IFileSystem files, string directory, AppendLog
 
     private void CheckNothingFollows(LogSegmentWindow window, LogSegment segment)
     {
-        var from = FirstNonZero(window, segment.Tail);
+        var from = FirstNonZero(window.AsStored(), segment.Tail);
         if (from < 0)
             return;
         for (var offset = from & -LogFormat.Alignment; offset < window.Length; offset += LogFormat.Alignment)
@@ -212,7 +212,7 @@ internal sealed class LogRecovery(IFileSystem files, string directory, AppendLog
 
     private void CutTail(LogSegment segment)
     {
-        var isClean = FirstNonZero(new LogSegmentWindow(segment.File), segment.Tail) < 0;
+        var isClean = FirstNonZero(LogSegmentWindow.OfStored(segment.File), segment.Tail) < 0;
         // A small segment was made on a nearly full disk, where a large one would take the room of compaction.
         var bytes = segment.Capacity == options.SmallSegmentBytes ? options.SmallSegmentBytes : options.SegmentBytes;
         if (isClean && segment.Capacity >= bytes)

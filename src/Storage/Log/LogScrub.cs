@@ -112,7 +112,7 @@ internal sealed class LogScrub(AppendLog log, ulong salt) : IScrub
         for (var i = 0; i < header.Records; i++)
             offset += ReadRecord(segment, offset, end);
         var padding = _window.At(offset, end - offset);
-        if (padding.Length >= LogFormat.Alignment || padding.ContainsAnyExcept((byte)0))
+        if (padding.Length >= LogFormat.AlignmentMax || padding.ContainsAnyExcept((byte)0))
             throw Damaged(segment, offset, $"the end of batch {_sequence}");
         _sequence++;
         return LogFormat.BatchHeaderBytes + header.BodyBytes;

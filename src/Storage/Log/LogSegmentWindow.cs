@@ -1,3 +1,4 @@
+using ShardStore.Storage.Encryption;
 using ShardStore.Storage.Files;
 
 namespace ShardStore.Storage.Log;
@@ -14,6 +15,14 @@ internal sealed class LogSegmentWindow(IFile file)
     private int _count;
 
     public long Length { get; } = file.Length;
+
+    public bool IsEncrypted => file is EncryptedFile;
+
+    /// <summary>Shows the bytes that the disk has, without decrypting them.</summary>
+    public static LogSegmentWindow OfStored(IFile file) => new((file as EncryptedFile)?.Ciphertext ?? file);
+
+    /// <inheritdoc cref="OfStored"/>
+    public LogSegmentWindow AsStored() => IsEncrypted ? OfStored(file) : this;
 
     /// <summary>The bytes at an offset; fewer only at the end of the file. Valid until the next call.</summary>
     public ReadOnlySpan<byte> At(long offset, int count)

@@ -1,3 +1,4 @@
+using ShardStore.Storage.Encryption;
 using ShardStore.Storage.Files;
 
 namespace ShardStore.Storage.Log;
@@ -16,6 +17,8 @@ internal sealed class LogSegments(IFileSystem files, string directory, int segme
 
     public List<LogSegment> All { get; } = [];
 
+    public bool IsEncrypted => files is EncryptedFileSystem;
+
     public LogSegment Active => All[^1];
 
     /// <summary>Into segments up to this number nothing is written any more.</summary>
@@ -31,6 +34,8 @@ internal sealed class LogSegments(IFileSystem files, string directory, int segme
 
     public bool HasRoom(int frameBytes, bool withEntries) =>
         All.Count > 0 && Active.Number > SealedThrough
+        // A segment that was encrypted later may end within a block, which a torn write would corrupt.
+        && (!IsEncrypted || Active.Tail % LogFormat.AlignmentMax == 0)
         && Active.Capacity - Active.Tail >= frameBytes + (withEntries ? ReserveBytes : 0);
 
     /// <summary>Makes sure that a batch fits into the active segment. Throws <see cref="LogSpaceException"/> when

@@ -24,7 +24,7 @@ internal sealed class LogWriter
         (_options, _sequence) = (options, nextSequence);
         _cleaner = new LogCleaner(_index, options, state.Salt) { GivenUp = GivenUp, OnDamage = reader.GiveUp };
         _check = new LogBatchCheck(_index);
-        _frame = new LogFrame(state.Salt);
+        _frame = new LogFrame(state.Salt, _segments.IsEncrypted);
     }
 
     public int FrameBytes => _frame.Length;

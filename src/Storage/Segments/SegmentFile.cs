@@ -1,5 +1,4 @@
 using System.Buffers;
-using ShardStore.Storage.Files;
 
 namespace ShardStore.Storage.Segments;
 
@@ -16,10 +15,10 @@ internal sealed class SegmentFile : IDisposable
     // It is read on first use, so that opening a store does not visit every frame.
     private volatile int[]? _positions;
 
-    private SegmentFile(string path, long start, long bytes, FileMode mode, FileAccess access)
+    private SegmentFile(string path, int segment, SegmentFormat format, FileMode mode, FileAccess access)
     {
-        (Path, _start, _bytes) = (path, start, bytes);
-        Handle = new SegmentHandle(path, mode, access);
+        (Path, _start, _bytes) = (path, segment * format.Bytes, format.Bytes);
+        Handle = new SegmentHandle(path, mode, access, format.Key);
     }
 
     public string Path { get; }
@@ -28,20 +27,20 @@ internal sealed class SegmentFile : IDisposable
 
     private int[] Positions => _positions ??= ReadPositions();
 
-    public static SegmentFile Create(string directory, int segment, long bytes) =>
-        new(SegmentNames.Raw(directory, segment), segment * bytes, bytes, FileMode.CreateNew, FileAccess.ReadWrite);
+    public static SegmentFile Create(string directory, int segment, SegmentFormat format) =>
+        new(SegmentNames.Raw(directory, segment), segment, format, FileMode.CreateNew, FileAccess.ReadWrite);
 
-    public static SegmentFile OpenCompressed(string path, int segment, long bytes, FileAccess access) =>
-        new(path, segment * bytes, bytes, FileMode.Open, access) { IsCompressed = true };
+    public static SegmentFile OpenCompressed(string path, int segment, SegmentFormat format, FileAccess access) =>
+        new(path, segment, format, FileMode.Open, access) { IsCompressed = true };
 
     /// <summary>Returns null if neither form exists. Another thread may be compressing the segment, which deletes the
     /// raw form only once the other one exists.</summary>
-    public static SegmentFile? TryOpen(string directory, int segment, long bytes, FileAccess access)
+    public static SegmentFile? TryOpen(string directory, int segment, SegmentFormat format, FileAccess access)
     {
         string raw = SegmentNames.Raw(directory, segment);
         try
         {
-            return File.Exists(raw) ? new(raw, segment * bytes, bytes, FileMode.Open, access) : TryOpenCompressed();
+            return File.Exists(raw) ? new(raw, segment, format, FileMode.Open, access) : TryOpenCompressed();
         }
         catch (FileNotFoundException)
         {
@@ -50,7 +49,7 @@ internal sealed class SegmentFile : IDisposable
 
         SegmentFile? TryOpenCompressed() =>
             SegmentNames.Compressed(directory, segment) is var path && File.Exists(path)
-                ? OpenCompressed(path, segment, bytes, access)
+                ? OpenCompressed(path, segment, format, access)
                 : null;
     }
 
@@ -74,7 +73,7 @@ internal sealed class SegmentFile : IDisposable
     {
         long from = IsCompressed ? BlockAt(address)[0] : address - _start;
         using SegmentHandle.Lease lease = Handle.Use();
-        LibC.ReadAhead(lease.Handle, from, IsCompressed ? BlockAt(address + length - 1)[1] - from : length);
+        lease.Content.ReadAhead(from, IsCompressed ? BlockAt(address + length - 1)[1] - from : length);
     }
 
     /// <summary>Returns the verified frame that begins at an address, as it is stored.</summary>
@@ -94,13 +93,13 @@ internal sealed class SegmentFile : IDisposable
         using SegmentHandle.Lease lease = Handle.Use();
         if (!IsCompressed)
         {
-            LibC.ForgetCached(lease.Handle, address - _start, length);
+            lease.Content.ForgetCached(address - _start, length);
             return;
         }
         var (first, last) = (FrameAt(address), FrameAt(address + length - 1));
         // The kernel keeps a page that is only partly in the range.
         int from = first.Position & -Environment.SystemPageSize;
-        LibC.ForgetCached(lease.Handle, from, last.Position + last.Length + Environment.SystemPageSize - from);
+        lease.Content.ForgetCached(from, last.Position + last.Length + Environment.SystemPageSize - from);
     }
 
     public void Dispose() => Handle.Dispose();
@@ -165,13 +164,9 @@ internal sealed class SegmentFile : IDisposable
     {
         // A failure to open the file is no corruption.
         using SegmentHandle.Lease lease = Handle.Use();
-        int filled = 0;
         try
         {
-            while (filled < into.Length
-                && RandomAccess.Read(lease.Handle, into[filled..], position + filled) is var got and > 0)
-                filled += got;
-            return filled;
+            return lease.Content.Read(position, into);
         }
         catch (IOException failure)
         {

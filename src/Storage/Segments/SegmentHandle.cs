@@ -1,4 +1,5 @@
 using Microsoft.Win32.SafeHandles;
+using ShardStore.Storage.Encryption;
 
 namespace ShardStore.Storage.Segments;
 
@@ -13,16 +14,18 @@ internal sealed class SegmentHandle : IDisposable
     private readonly string _path;
     private readonly FileAccess _access;
     private readonly LinkedListNode<SegmentHandle> _place;
+    private readonly FileCipher? _cipher;
     private SafeFileHandle? _handle;
     private int _users;
     private bool _wasUsed;
     private bool _isPinned;
     private bool _isDisposed;
 
-    public SegmentHandle(string path, FileMode mode, FileAccess access)
+    public SegmentHandle(string path, FileMode mode, FileAccess access, EncryptionKey? key)
     {
         (_path, _access, _place) = (path, access, new(this));
-        _handle = File.OpenHandle(path, mode, access, Sharing);
+        ContentHandle content = ContentHandle.Open(path, mode, access, key);
+        (_handle, _cipher) = (content.Handle, content.Cipher);
     }
 
     /// <summary>Ends a <see cref="Pin"/>. From now on, the handle must be disposed of before its file is deleted.
@@ -36,12 +39,12 @@ internal sealed class SegmentHandle : IDisposable
 
     /// <summary>Keeps the file open for a writer. The error of a failed write could be lost with its descriptor, so it
     /// must stay open until it has been synced.</summary>
-    public SafeFileHandle Pin()
+    public ContentHandle Pin()
     {
         using Lease lease = Use();
         lock (_gate)
             _isPinned = true;
-        return lease.Handle;
+        return lease.Content;
     }
 
     /// <exception cref="ObjectDisposedException">The file has been closed for good.</exception>
@@ -70,7 +73,7 @@ internal sealed class SegmentHandle : IDisposable
                 return false;
             (closing, _handle) = (_handle, null);
         }
-        closing?.Dispose();
+        Close(closing);
         return true;
     }
 
@@ -131,12 +134,19 @@ internal sealed class SegmentHandle : IDisposable
             if (--_users == 0 && _isDisposed)
                 (closing, _handle) = (_handle, null);
         }
-        closing?.Dispose();
+        Close(closing);
+    }
+
+    /// <summary>The cipher stays usable, but frees its memory until it is used again.</summary>
+    private void Close(SafeFileHandle? handle)
+    {
+        if (handle is not null)
+            new ContentHandle(handle, _cipher).Dispose();
     }
 
     public readonly struct Lease(SegmentHandle owner, SafeFileHandle handle) : IDisposable
     {
-        public SafeFileHandle Handle => handle;
+        public ContentHandle Content => new(handle, owner._cipher);
 
         public void Dispose() => owner.Return();
     }

@@ -8,6 +8,7 @@ namespace ShardStore.Storage.Segments;
 internal static class SegmentNames
 {
     private const string Prefix = "log.";
+    private const string HintsSuffix = ".hints";
     private const int Digits = 8;
 
     public static string Raw(string directory, int segment) =>
@@ -15,7 +16,9 @@ internal static class SegmentNames
 
     public static string Compressed(string directory, int segment) => Raw(directory, segment) + ".lz4";
 
-    public static string Hints(string directory, int segment) => Raw(directory, segment) + ".hints";
+    public static string Hints(string directory, int segment) => Raw(directory, segment) + HintsSuffix;
+
+    public static bool IsHints(string path) => path.EndsWith(HintsSuffix, StringComparison.Ordinal);
 
     public static string Temporary(string directory, int segment) =>
         Raw(directory, segment) + DurableFile.TemporarySuffix;

@@ -1,11 +1,12 @@
 using ShardStore.Storage;
+using ShardStore.Storage.Encryption;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
 
 namespace ShardStore.Node.Tests.Corruption;
 
 /// <summary>A directory in which one file is corrupted, either while its owner runs or while it is stopped.</summary>
-internal sealed class CorruptionTrial(int seed) : IDisposable
+internal sealed class CorruptionTrial(int seed, bool isEncrypted) : IDisposable
 {
     private string _damage = "nothing corrupted yet";
 
@@ -14,6 +15,8 @@ internal sealed class CorruptionTrial(int seed) : IDisposable
     public Random Random { get; } = new(seed);
 
     public bool IsRunning => seed % 2 == 0;
+
+    public EncryptionKey? Key { get; } = isEncrypted ? EncryptionKey.Generate() : null;
 
     public bool WasDetected { get; set; }
 

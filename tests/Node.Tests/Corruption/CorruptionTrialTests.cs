@@ -1,4 +1,5 @@
 using ShardStore.Node.Shards.Replication;
+using ShardStore.Storage.Encryption;
 using ShardStore.Storage.Files;
 using ShardStore.Storage.Identity;
 using ShardStore.Storage.Log;
@@ -18,6 +19,14 @@ public sealed class CorruptionTrialTests(ITestOutputHelper output)
     [Fact]
     public Task A_store_returns_and_copies_only_current_records() =>
         RunAsync(percent: 55, trial => Task.Run(new StoreTrial(trial).Run));
+
+    [Fact]
+    public Task An_encrypted_store_returns_and_copies_only_current_records() =>
+        RunAsync(percent: 25, trial => Task.Run(new StoreTrial(trial).Run), isEncrypted: true);
+
+    [Fact]
+    public Task An_encrypted_log_of_the_shards_never_forgets_or_changes_a_vote_or_an_entry() =>
+        RunAsync(percent: 16, trial => Task.Run(() => RunLog(trial)), isEncrypted: true);
 
     [Fact]
     public Task The_metadata_log_keeps_its_vote_and_either_has_all_entries_or_abstains() =>
@@ -46,8 +55,9 @@ public sealed class CorruptionTrialTests(ITestOutputHelper output)
     private static void RunLog(CorruptionTrial trial)
     {
         var options = new AppendLogOptions { SegmentBytes = 64 << 10, CacheBytesMax = 0, Salt = 1 };
+        var files = EncryptedFileSystem.Over(DiskFileSystem.Instance, trial.Key);
         byte[][] entries = [.. Enumerable.Range(0, 150).Select(_ => trial.NewBytes(trial.Random.Next(1, 1000)))];
-        using (var log = AppendLog.Open(DiskFileSystem.Instance, trial.Folder, options))
+        using (var log = AppendLog.Open(files, trial.Folder, options))
         {
             foreach (var (place, entry) in entries.Index())
             {
@@ -66,7 +76,7 @@ public sealed class CorruptionTrialTests(ITestOutputHelper output)
             trial.Corrupt();
         trial.Try(() =>
         {
-            using var log = AppendLog.Open(DiskFileSystem.Instance, trial.Folder, options);
+            using var log = AppendLog.Open(files, trial.Folder, options);
             Check(log);
         });
 
@@ -82,12 +92,12 @@ public sealed class CorruptionTrialTests(ITestOutputHelper output)
         }
     }
 
-    private async Task RunAsync(int percent, Func<CorruptionTrial, Task> run)
+    private async Task RunAsync(int percent, Func<CorruptionTrial, Task> run, bool isEncrypted = false)
     {
         var (count, detected, firstSeed) = (s_trials * percent / 100, 0, TestSeed.NewRandom().Next(1 << 30));
         for (var seed = firstSeed; seed < firstSeed + count; seed++)
         {
-            using var trial = new CorruptionTrial(seed);
+            using var trial = new CorruptionTrial(seed, isEncrypted);
             if (await Record.ExceptionAsync(() => run(trial)) is { } failure)
                 Safety.Fail($"{trial}: {failure}");
             detected += trial.WasDetected ? 1 : 0;

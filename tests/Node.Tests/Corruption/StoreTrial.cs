@@ -20,6 +20,7 @@ internal sealed class StoreTrial(CorruptionTrial trial) : IRecordVisitor
         SegmentBytes = 512 << 10,
         CompactionSlackBytes = trial.Random.Next(2) == 0 ? 64 << 10 : 8 << 20,
         MaySeal = true,
+        Key = trial.Key,
     });
 
     private readonly Dictionary<string, (byte[] Value, long ExpireAtMs, ulong Sequence)> _model = [];

@@ -30,6 +30,9 @@ public sealed record ClusterShape(int Nodes, int Replicas, int Shards, AppendLog
     /// <inheritdoc cref="RaftOptions.HasLeases"/>
     public bool HasLeases { get; init; }
 
+    /// <inheritdoc cref="RunPlan.IsEncrypted"/>
+    public bool IsEncrypted { get; init; }
+
     public PipelineOrder PipelineOrder { get; init; } = PipelineOrder.Strict;
 
     /// <summary>A pause also stops the node's clocks, which no lease survives.</summary>

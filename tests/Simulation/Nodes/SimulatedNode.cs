@@ -14,6 +14,8 @@ using ShardStore.Node.Shards.Requests;
 using ShardStore.Resp;
 using ShardStore.Simulation.World;
 using ShardStore.Storage;
+using ShardStore.Storage.Encryption;
+using ShardStore.Storage.Files;
 using ShardStore.Storage.Log;
 
 namespace ShardStore.Simulation.Nodes;
@@ -284,6 +286,12 @@ public sealed class SimulatedNode
         }
     }
 
+    private IFileSystem LogFiles() => !_shape.IsEncrypted ? Disk
+        : new EncryptedFileSystem(Disk, new EncryptionKey(new byte[EncryptionKey.Bytes]))
+        {
+            FillSalt = _world.Random.NextBytes,
+        };
+
     private void StartProcess()
     {
         _life++;
@@ -296,7 +304,7 @@ public sealed class SimulatedNode
         _world.Counters.Count("starts with another number of loops", isOther ? 1 : 0);
         _world.Note($"node {Number} starts with {loops} loops");
         var salt = (ulong)_world.Random.NextInt64(1, long.MaxValue);
-        var log = Log = AppendLog.Open(Disk, "log", _shape.Log with { Salt = salt });
+        var log = Log = AppendLog.Open(LogFiles(), "log", _shape.Log with { Salt = salt });
         if (_durable?.MissingIn(log) is { } missing)
         {
             _world.Counters.Count("damage: silent", Disk.Damage.IsPresent ? 1 : 0);

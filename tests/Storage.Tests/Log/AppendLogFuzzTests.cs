@@ -1,3 +1,4 @@
+using ShardStore.Storage.Encryption;
 using ShardStore.Storage.Files;
 using ShardStore.Storage.Log;
 using ShardStore.Tests;
@@ -14,9 +15,14 @@ public sealed class AppendLogFuzzTests(ITestOutputHelper output)
     private static readonly AppendLogOptions Options =
         new() { SegmentBytes = 8192, CacheBytesMax = 4000, CleanBytesMax = 4096, Salt = 77 };
 
-    [Fact]
-    public void What_was_committed_survives_every_crash_and_nothing_else_appears()
+    private EncryptionKey? _key;
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void What_was_committed_survives_every_crash_and_nothing_else_appears(bool isEncrypted)
     {
+        _key = isEncrypted ? EncryptionKey.Generate() : null;
         var (first, runs) = (TestSeed.Value, 150);
         var totals = new FuzzTotals();
         for (var seed = first; seed < first + runs; seed++)
@@ -71,7 +77,7 @@ public sealed class AppendLogFuzzTests(ITestOutputHelper output)
         }
     }
 
-    private static void Run(int seed, FuzzTotals totals)
+    private void Run(int seed, FuzzTotals totals)
     {
         var random = new Random(seed);
         var files = new FaultyFileSystem();
@@ -81,7 +87,7 @@ public sealed class AppendLogFuzzTests(ITestOutputHelper output)
             (files, model) = RunUntilCrash(files, model, workload, random, new FuzzRun(seed, restart, totals));
     }
 
-    private static (FaultyFileSystem Files, LogModel Model) RunUntilCrash(
+    private (FaultyFileSystem Files, LogModel Model) RunUntilCrash(
         FaultyFileSystem files, LogModel model, LogWorkload workload, Random random, FuzzRun run)
     {
         var changesLeft = random.Next(1, 150);
@@ -95,7 +101,7 @@ public sealed class AppendLogFuzzTests(ITestOutputHelper output)
         var next = model;
         try
         {
-            using var log = AppendLog.Open(files, "/log", Options);
+            using var log = AppendLog.Open(EncryptedFileSystem.Over(files, _key), "/log", Options);
             run.Check(LogModel.Describe(log) == model.Describe());
             LogBatch[] batches = [new(), new(), new()];
             for (; ; model = next)
@@ -118,10 +124,10 @@ public sealed class AppendLogFuzzTests(ITestOutputHelper output)
         return Restart(after, model, next, run);
     }
 
-    private static (FaultyFileSystem Files, LogModel Model) Restart(
+    private (FaultyFileSystem Files, LogModel Model) Restart(
         FaultyFileSystem files, LogModel committed, LogModel promised, FuzzRun run)
     {
-        using var log = AppendLog.Open(files, "/log", Options);
+        using var log = AppendLog.Open(EncryptedFileSystem.Over(files, _key), "/log", Options);
         var found = LogModel.Describe(log);
         if (found == promised.Describe())
         {

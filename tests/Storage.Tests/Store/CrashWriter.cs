@@ -1,4 +1,5 @@
 using ShardStore.MemoryStore;
+using ShardStore.Storage.Encryption;
 
 namespace ShardStore.Storage.Tests.Store;
 
@@ -13,7 +14,7 @@ public static class CrashWriter
     {
         if (arguments is not [Verb, string directory, string seed])
             return 2;
-        FasterStoreEngine engine = NewEngine();
+        FasterStoreEngine engine = NewEngine(int.Parse(seed));
         CheckpointState? state = null;
         using IKeyValueStore store = engine.Exists(directory)
             ? engine.Open(directory, out state)
@@ -29,8 +30,10 @@ public static class CrashWriter
         }
     }
 
-    public static FasterStoreEngine NewEngine() => new(new StoreOptions
+    /// <summary>An odd seed encrypts the store.</summary>
+    public static FasterStoreEngine NewEngine(int seed) => new(new StoreOptions
     {
+        Key = seed % 2 == 1 ? new EncryptionKey(new byte[EncryptionKey.Bytes]) : null,
         MemoryBytes = 2 << 20,
         SegmentBytes = 256 << 10,
         CompactionSlackBytes = 256 << 10,

@@ -53,7 +53,8 @@ public sealed class DatabaseSizeTests : StoreTestBase
             Write(older, 4 * Keys);
             older.Checkpoint(1);
         }
-        StoreFiles.WriteManifest(PathOf("a"), StoreFiles.ReadNewest(PathOf("a"))! with { DatabaseBytes = null });
+        StoreFiles.WriteManifest(
+            PathOf("a"), StoreFiles.ReadNewest(PathOf("a"), key: null)! with { DatabaseBytes = null }, key: null);
         using IKeyValueStore store = _engine.Open(PathOf("a"), out _);
         Write(store, 300);
         Assert.Null(store.MeasureDatabases());

@@ -128,11 +128,11 @@ public sealed class NodeDirectoryTests : IDisposable
             File.WriteAllBytes(file, flipped);
             Assert.Throws<StorageCorruptException>(() => NodeDirectory.Open(_root.Path));
         }
-        good[4] = 4;
+        good[4] = 5;
         BitConverter.TryWriteBytes(good.AsSpan(good.Length - 4), Crc32C.Compute(good.AsSpan(0, good.Length - 4)));
         File.WriteAllBytes(file, good);
         IOException newer = Assert.Throws<IOException>(() => NodeDirectory.Open(_root.Path));
-        Assert.Contains("version 4, this node reads version 1 to 3", newer.Message, StringComparison.Ordinal);
+        Assert.Contains("version 5, this node reads version 1 to 4", newer.Message, StringComparison.Ordinal);
         Assert.Equal(good, File.ReadAllBytes(file));
     }
 }

@@ -12,18 +12,20 @@ public sealed class StoreCrashTests : IDisposable
 
     public void Dispose() => _root.Dispose();
 
-    [Fact]
-    public void A_killed_process_leaves_a_checkpoint_that_holds_exactly_its_prefix()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_killed_process_leaves_a_checkpoint_that_holds_exactly_its_prefix(bool isEncrypted)
     {
         Random random = TestSeed.NewRandom();
         int rounds = int.Parse(Environment.GetEnvironmentVariable("STORE_CRASH_ROUNDS") ?? "3");
-        int seed = random.Next(1000);
+        int seed = (2 * random.Next(500)) + (isEncrypted ? 1 : 0);
         string directory = Path.Combine(_root.Path, "a");
         ulong before = 0;
         for (int round = 0; round < rounds; round++)
         {
             ulong announced = RunAndKill(directory, seed, random.Next(1, 25));
-            using IKeyValueStore store = CrashWriter.NewEngine().Open(directory, out CheckpointState? state);
+            using IKeyValueStore store = CrashWriter.NewEngine(seed).Open(directory, out CheckpointState? state);
             ulong index = state?.AppliedIndex ?? 0;
             Assert.True(index >= announced, $"opened at {index}, but {announced} was durable");
             Assert.True(index > before);
