@@ -118,7 +118,7 @@ internal sealed class MetadataRestore
         if (_metadata?.Settings is not { Count: > 0 } settings)
         {
             if (_options.WithSettings)
-                _progress.Say("this backup contains no stored settings; backups include them since release 1.3.0");
+                _progress.Say("no settings were restored, because this backup has none that CONFIG SET has stored");
             return;
         }
         var names = string.Join(", ", settings.Keys);
