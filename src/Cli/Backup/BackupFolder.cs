@@ -1,3 +1,5 @@
+using ShardStore.Node.Control.Archive.Objects;
+using ShardStore.Storage.Encryption;
 using ShardStore.Storage.Files;
 using ShardStore.Storage.Identity;
 
@@ -21,12 +23,18 @@ internal sealed class BackupFolder : IDisposable
 
     public string Path { get; }
 
+    /// <summary>Null unless the backup is encrypted.</summary>
+    public EncryptionKey? Key { get; private init; }
+
     /// <summary>The backup that is there already; null for none.</summary>
     public BackupManifest? Previous { get; }
 
+    /// <summary>The key file has the same format as that of a continuous backup, so one can serve both.</summary>
+    public static EncryptionKey? ReadKey(string? keyFile) => keyFile is null ? null : new(ObjectCodec.ReadKey(keyFile));
+
     /// <summary>For one process at a time. Makes the directory when it does not exist; refuses one with other things in
     /// it, since files are deleted here.</summary>
-    public static BackupFolder OpenToWrite(string path)
+    public static BackupFolder OpenToWrite(string path, EncryptionKey? key = null)
     {
         if (File.Exists(path))
             throw new BackupException($"--to '{path}': is a file; specify a directory");
@@ -47,7 +55,7 @@ internal sealed class BackupFolder : IDisposable
                     + "directory, or one with a backup of the same cluster");
             }
             var isThere = File.Exists(System.IO.Path.Combine(path, BackupManifest.FileName));
-            return new BackupFolder(path, held, isThere ? ReadManifest(path) : null);
+            return new BackupFolder(path, held, isThere ? ReadManifest(path, key) : null) { Key = key };
         }
         catch
         {
@@ -58,7 +66,7 @@ internal sealed class BackupFolder : IDisposable
     }
 
     /// <summary>What a directory holds, to restore from it.</summary>
-    public static BackupManifest OpenToRead(string path)
+    public static BackupManifest OpenToRead(string path, EncryptionKey? key = null)
     {
         if (File.Exists(path))
             throw new BackupException($"--from '{path}': is a file; specify a backup directory");
@@ -69,7 +77,7 @@ internal sealed class BackupFolder : IDisposable
             var what = Directory.EnumerateFileSystemEntries(path).Any() ? "has no backup.json" : "is empty";
             throw new BackupException($"--from '{path}': {what}, so it is not a complete backup");
         }
-        return ReadManifest(path);
+        return ReadManifest(path, key);
     }
 
     public string PathOf(string file) => System.IO.Path.Combine(Path, file);
@@ -80,7 +88,7 @@ internal sealed class BackupFolder : IDisposable
         var temporary = PathOf($"shard-{shard:d4}.ssb{TemporarySuffix}");
         if (Disk.FileExists(temporary))
             Disk.Delete(temporary);
-        return new BackupFile(Disk.Create(temporary));
+        return new BackupFile(Disk.Create(temporary), Key);
     }
 
     /// <summary>Must precede <see cref="Commit"/>. Only the owner can read the file, as it holds password hashes.
@@ -97,7 +105,7 @@ internal sealed class BackupFolder : IDisposable
             using var file = NewTemporary(PathOf(name));
             if (!OperatingSystem.IsWindows())
                 File.SetUnixFileMode(file.Path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
-            file.WriteAt(0, content.Write());
+            file.WriteAt(0, WholeFiles.Encode(name, content.Write(), Key));
             file.Sync();
         }
     }
@@ -109,7 +117,7 @@ internal sealed class BackupFolder : IDisposable
         var path = PathOf(BackupManifest.FileName);
         using (var file = NewTemporary(path + TemporarySuffix))
         {
-            file.WriteAt(0, manifest.Write());
+            file.WriteAt(0, manifest.WriteFile());
             file.Sync();
         }
         Disk.Rename(path + TemporarySuffix, path);
@@ -142,12 +150,12 @@ internal sealed class BackupFolder : IDisposable
         || System.IO.Enumeration.FileSystemName.MatchesSimpleExpression(ShardFiles, name)
         || System.IO.Enumeration.FileSystemName.MatchesSimpleExpression(ShardFiles + TemporarySuffix, name);
 
-    private static BackupManifest ReadManifest(string path)
+    private static BackupManifest ReadManifest(string path, EncryptionKey? key)
     {
         var file = System.IO.Path.Combine(path, BackupManifest.FileName);
         var length = new FileInfo(file).Length;
         if (length > ManifestBytesMax)
             throw new BackupException($"{file}: {length} bytes; the limit is {ManifestBytesMax}");
-        return BackupManifest.Read(file, File.ReadAllBytes(file));
+        return BackupManifest.Read(file, File.ReadAllBytes(file), key);
     }
 }

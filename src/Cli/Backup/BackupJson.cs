@@ -9,6 +9,7 @@ namespace ShardStore.Cli.Backup;
     RespectNullableAnnotations = true,
     UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow)]
 [JsonSerializable(typeof(BackupManifest))]
+[JsonSerializable(typeof(EncryptedManifest))]
 [JsonSerializable(typeof(BackupMetadata))]
 [JsonSerializable(typeof(BackupReport))]
 [JsonSerializable(typeof(RestoreReport))]

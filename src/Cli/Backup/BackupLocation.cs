@@ -10,9 +10,9 @@ internal sealed record BackupLocation(string Path, string? KeyFile, long? AtMs)
     {
         if (Repository.IsAt(Path))
             return await RepositorySource.OpenAsync(this, progress, stop);
-        var folder = FolderSource.Open(Path, progress);
-        return KeyFile is null && (AtMs is null || AtMs == folder.Time.ToUnixTimeMilliseconds()) ? folder
-            : throw new BackupException($"--from '{Path}': is a single, unencrypted backup from {folder.Time:u}; "
-                + "--at and --key-file need a repository of `ctl backup start`");
+        var folder = FolderSource.Open(Path, KeyFile, progress);
+        return AtMs is null || AtMs == folder.Time.ToUnixTimeMilliseconds() ? folder
+            : throw new BackupException($"--from '{Path}': is a single backup from {folder.Time:u}; "
+                + "--at needs a repository of `ctl backup start`");
     }
 }

@@ -4,6 +4,7 @@ using System.Text.Json.Serialization;
 using ShardStore.Engine;
 using ShardStore.Node.Interfaces.Admin;
 using ShardStore.Node.Interfaces.Admin.Contracts;
+using ShardStore.Storage.Encryption;
 
 namespace ShardStore.Cli.Backup;
 
@@ -71,6 +72,7 @@ internal sealed record BackupMetadata
         try
         {
             var bytes = file.Length <= FileBytesMax ? File.ReadAllBytes(file.FullName) : [];
+            bytes = WholeFiles.TryDecode(file.Name, bytes, manifest.Key) ?? [];
             return JsonSerializer.Deserialize(bytes, BackupJson.Default.BackupMetadata) is { } metadata
                 && metadata.Write().AsSpan().SequenceEqual(bytes) ? metadata : throw new BackupException(corrupt);
         }

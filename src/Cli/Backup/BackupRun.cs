@@ -23,7 +23,7 @@ internal sealed class BackupRun(BackupOptions options, WorkProgress progress)
     {
         var started = DateTimeOffset.UtcNow;
         var clusterId = await ClusterIdAsync(options.Admin, stop);
-        using var folder = BackupFolder.OpenToWrite(options.Directory);
+        using var folder = BackupFolder.OpenToWrite(options.Directory, BackupFolder.ReadKey(options.KeyFile));
         if (folder.Previous is { } other && other.ClusterId != clusterId)
         {
             throw new BackupException($"--to '{options.Directory}': contains a backup of cluster {other.ClusterId}, "
@@ -38,6 +38,7 @@ internal sealed class BackupRun(BackupOptions options, WorkProgress progress)
         var manifest = new BackupManifest
         {
             ClusterId = clusterId,
+            Key = folder.Key,
             Started = started,
             Ended = DateTimeOffset.UtcNow,
             Shards = [.. fetched.Select(fetch => fetch.Stored!).OrderBy(shard => shard.FirstSlot)],
@@ -218,6 +219,9 @@ internal sealed record BackupOptions
     /// <summary>Admin API of any node.</summary>
     public required Uri Admin { get; init; }
     public required string Directory { get; init; }
+
+    /// <summary>Null for a backup that is not encrypted.</summary>
+    public string? KeyFile { get; init; }
 
     /// <summary>Most that is read from all nodes together, compressed; 0 = as fast as it comes. Unit: bytes a second.
     /// </summary>

@@ -18,11 +18,11 @@ internal sealed class FolderSource(string path, BackupManifest manifest, WorkPro
 
     /// <summary>Reports a missing or truncated file at once. The content is checked when a shard is inspected.
     /// </summary>
-    public static FolderSource Open(string path, WorkProgress progress)
+    public static FolderSource Open(string path, string? keyFile, WorkProgress progress)
     {
-        var manifest = BackupFolder.OpenToRead(path);
+        var manifest = BackupFolder.OpenToRead(path, BackupFolder.ReadKey(keyFile));
         foreach (var shard in manifest.Shards)
-            StoredBackup.Open(Path.Combine(path, shard.File), shard).Dispose();
+            StoredBackup.Open(Path.Combine(path, shard.File), shard, manifest.Key).Dispose();
         return new FolderSource(path, manifest, progress);
     }
 
@@ -43,7 +43,8 @@ internal sealed class FolderSource(string path, BackupManifest manifest, WorkPro
     private Task<UnpackedShard> UnpackAsync(
         BackedShard shard, string directory, Func<IKeyValueStore, ulong> hashOf, CancellationToken stop) =>
         UnpackedShard.OpenAsync(
-            Path.Combine(path, shard.File), shard, Path.Combine(directory, $"{shard.Shard}"), hashOf, stop);
+            (Path.Combine(path, shard.File), manifest.Key), shard, Path.Combine(directory, $"{shard.Shard}"), hashOf,
+            stop);
 
     /// <summary>The file is checked while it is unpacked. If both fail, the check names the place in the file.
     /// </summary>

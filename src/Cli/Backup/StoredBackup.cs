@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using ShardStore.Node.Shards.Backup;
 using ShardStore.Storage;
+using ShardStore.Storage.Encryption;
 
 namespace ShardStore.Cli.Backup;
 
@@ -10,17 +11,18 @@ internal static class StoredBackup
     private const int ReadAheadBytes = 1 << 20;
 
     /// <summary>A file as a stream of a backup.</summary>
-    public static FileStream Open(string path)
+    public static Stream Open(string path, EncryptionKey? key)
     {
         try
         {
-            return new FileStream(path, new FileStreamOptions
+            var file = new FileStream(path, new FileStreamOptions
             {
                 Mode = FileMode.Open,
                 Access = FileAccess.Read,
                 Share = FileShare.Read,
                 BufferSize = ReadAheadBytes,
             });
+            return key is null ? file : new EncryptedShardFile(file, key);
         }
         catch (FileNotFoundException missing)
         {
@@ -29,9 +31,9 @@ internal static class StoredBackup
     }
 
     /// <summary>Also checks the file's size.</summary>
-    public static FileStream Open(string path, BackedShard shard)
+    public static Stream Open(string path, BackedShard shard, EncryptionKey? key)
     {
-        var file = Open(path);
+        var file = Open(path, key);
         if (file.Length is var length && length == shard.FileBytes)
             return file;
         file.Dispose();
@@ -44,7 +46,7 @@ internal static class StoredBackup
         string path, (BackupManifest Manifest, BackedShard Shard) expected, Action<int> passed, CancellationToken stop)
     {
         var shard = expected.Shard;
-        await using var file = Open(path, shard);
+        await using var file = Open(path, shard, expected.Manifest.Key);
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         using var reader = new BackupReader(file, path) { Tap = bytes => hash.AppendData(bytes.Span) };
         var head = await BackupCheck.RunAsync(
@@ -70,7 +72,7 @@ internal static class StoredBackup
     public static async Task CheckSumAsync(
         string path, (BackupManifest Manifest, BackedShard Shard) expected, CancellationToken stop)
     {
-        await using (var file = Open(path, expected.Shard))
+        await using (var file = Open(path, expected.Shard, expected.Manifest.Key))
         {
             var sha256 = Convert.ToHexStringLower(await SHA256.HashDataAsync(file, stop));
             file.Position = 0;

@@ -1,4 +1,5 @@
 using ShardStore.Storage;
+using ShardStore.Storage.Encryption;
 
 namespace ShardStore.Cli.Backup;
 
@@ -6,6 +7,11 @@ namespace ShardStore.Cli.Backup;
 internal sealed class UnpackedShard : IDisposable
 {
     public static readonly FasterStoreEngine Engine = new(new StoreOptions { IsTemporary = true });
+
+    /// <summary>For the shards of an encrypted backup. Its key ends with this process.</summary>
+    private static readonly Lazy<FasterStoreEngine> s_encryptingEngine =
+        new(() => new(new StoreOptions { IsTemporary = true, Key = EncryptionKey.Generate() }));
+
     private readonly string _directory;
 
     private UnpackedShard(string directory, IKeyValueStore store, CheckpointState state)
@@ -22,6 +28,8 @@ internal sealed class UnpackedShard : IDisposable
     /// <summary>The directory cannot be unpacked from a file again.</summary>
     private bool IsOnlyCopy { get; init; }
 
+    private FasterStoreEngine Owner { get; init; } = Engine;
+
     /// <summary>Opens a checkpoint that is already in the directory.</summary>
     public static UnpackedShard Open(string directory) =>
         new(directory, Engine.Open(directory, out var state), state!) { IsOnlyCopy = true };
@@ -30,18 +38,20 @@ internal sealed class UnpackedShard : IDisposable
     /// </summary>
     public static Task<UnpackedShard> OpenAsync(
         string file, BackedShard shard, string directory, CancellationToken stop) =>
-        OpenAsync(file, shard, directory, store => store.ComputeContentHash(), stop);
+        OpenAsync((file, null), shard, directory, store => store.ComputeContentHash(), stop);
 
     /// <summary>The same, but the caller obtains the content hash.</summary>
     public static async Task<UnpackedShard> OpenAsync(
-        string file, BackedShard shard, string directory, Func<IKeyValueStore, ulong> hashOf, CancellationToken stop)
+        (string File, EncryptionKey? Key) from, BackedShard shard, string directory,
+        Func<IKeyValueStore, ulong> hashOf, CancellationToken stop)
     {
+        var (file, engine) = (from.File, from.Key is null ? Engine : s_encryptingEngine.Value);
         var isOpen = false;
         IKeyValueStore? store = null;
         try
         {
-            await ReceiveAsync(file, directory, stop);
-            store = Engine.Open(directory, out var state);
+            await ReceiveAsync(from, engine, directory, stop);
+            store = engine.Open(directory, out var state);
             var hash = hashOf(store).ToString("x16");
             if (hash != shard.ContentHash || state?.AppliedIndex != shard.Index)
             {
@@ -49,14 +59,14 @@ internal sealed class UnpackedShard : IDisposable
                     + $"found {hash} at {state?.AppliedIndex}");
             }
             isOpen = true;
-            return new UnpackedShard(directory, store, state);
+            return new UnpackedShard(directory, store, state) { Owner = engine };
         }
         finally
         {
             if (!isOpen)
             {
                 store?.Dispose();
-                Engine.Delete(directory);
+                engine.Delete(directory);
             }
         }
     }
@@ -66,21 +76,22 @@ internal sealed class UnpackedShard : IDisposable
     {
         Store.Dispose();
         if (!IsOnlyCopy)
-            Engine.Delete(_directory);
+            Owner.Delete(_directory);
     }
 
     public void Dispose()
     {
         Store.Dispose();
-        Engine.Delete(_directory);
+        Owner.Delete(_directory);
     }
 
-    private static async Task ReceiveAsync(string file, string directory, CancellationToken stop)
+    private static async Task ReceiveAsync(
+        (string File, EncryptionKey? Key) from, FasterStoreEngine engine, string directory, CancellationToken stop)
     {
-        await using var from = StoredBackup.Open(file);
-        using var reader = new BackupReader(from, file);
+        await using var file = StoredBackup.Open(from.File, from.Key);
+        using var reader = new BackupReader(file, from.File);
         await reader.ReadHeadAsync(stop);
-        using var receiver = Engine.Receive(directory);
+        using var receiver = engine.Receive(directory);
         for (var chunk = await reader.ReadChunkAsync(stop); !chunk.IsEmpty; chunk = await reader.ReadChunkAsync(stop))
             receiver.WriteChunk(receiver.NextChunk, chunk.Span);
         receiver.Complete();

@@ -18,13 +18,17 @@ internal static class BackupCommand
         with
     { DefaultWords = "unlimited" };
 
+    private static readonly Setting<string> KeyFile = SettingKinds.Path("key-file",
+        "File with the key that encrypts the backup. Create it with `openssl rand -base64 32`.") with
+    { DefaultWords = "no encryption" };
+
     public static Command Build(Func<ParseResult, CtlSession> open)
     {
         var command = new Command("backup",
             "Back up a running cluster. The backup contains every write acknowledged before it started, and shows "
             + "all shards at the same instant. Includes keys, values, TTLs, users, stored settings and the "
             + "balancing policy. For a continuous backup, use `backup start`.");
-        var options = new SettingOptions(command, [To, Rate]);
+        var options = new SettingOptions(command, [To, Rate, KeyFile]);
         command.SetAction(async (parsed, stop) =>
         {
             var values = new SettingValues(options.Given(parsed), _ => null, file: null);
@@ -33,6 +37,7 @@ internal static class BackupCommand
             {
                 Admin = session.Client.Root,
                 Directory = values.Get(To),
+                KeyFile = values.TryGet(KeyFile, out var keyFile) ? keyFile : null,
                 BytesPerSecondMax = values.TryGet(Rate, out var rate) ? rate * BytesPerMebibyte : 0,
             };
             var report = await LongCommand.RunAsync(

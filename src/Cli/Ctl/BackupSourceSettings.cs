@@ -23,7 +23,7 @@ internal static class BackupSourceSettings
     };
 
     private static readonly Setting<string> KeyFile =
-        SettingKinds.Path("key-file", "File with the key of an encrypted repository.") with { DefaultWords = "none" };
+        SettingKinds.Path("key-file", "File with the key of an encrypted backup.") with { DefaultWords = "none" };
 
     private static readonly Setting<string> Temporary = SettingKinds.Path("temp",
         "Directory with room for the largest shard, uncompressed. A continuous backup needs room for all shards and "

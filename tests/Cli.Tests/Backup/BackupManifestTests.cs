@@ -61,7 +61,7 @@ public sealed class BackupManifestTests
         var text = """{"format":"shardstore-backup","version":7,"volumes":[]}""";
         var newer = Assert.Throws<StorageVersionException>(
             () => BackupManifest.Read(Name, Encoding.UTF8.GetBytes(text)));
-        Assert.Equal($"{Name}: format version 7 is not supported, this program reads version 1", newer.Message);
+        Assert.Equal($"{Name}: format version 7 is not supported, this program reads version 2", newer.Message);
     }
 
     [Fact]

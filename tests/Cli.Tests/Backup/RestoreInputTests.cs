@@ -67,8 +67,8 @@ public sealed class RestoreInputTests : IDisposable
         await File.WriteAllTextAsync(Manifest, text.Replace("cafe", "face", StringComparison.Ordinal));
         await RefusedAsync($"{Manifest}: corrupt or edited");
         await File.WriteAllTextAsync(
-            Manifest, text.Replace("\"version\": 1", "\"version\": 2", StringComparison.Ordinal));
-        await RefusedAsync($"{Manifest}: format version 2 is not supported, this program reads version 1");
+            Manifest, text.Replace("\"version\": 1", "\"version\": 3", StringComparison.Ordinal));
+        await RefusedAsync($"{Manifest}: format version 3 is not supported, this program reads version 2");
     }
 
     [Fact]
