@@ -1,3 +1,5 @@
+using ShardStore.Storage.Encryption;
+
 namespace ShardStore.Node;
 
 /// <summary>The users and the password that a node is started with.</summary>
@@ -18,4 +20,7 @@ public sealed record AccessOptions
     /// <summary>Only the password protects an address that other machines can reach, so it must never be removed.
     /// </summary>
     public bool IsPasswordRequired { get; init; }
+
+    /// <summary>Encrypts what the node records about these users. It is set once the data directory is open.</summary>
+    internal EncryptionKey? DataKey { get; init; }
 }

@@ -142,6 +142,9 @@ public sealed record NodeOptions
 
     public TlsOptions Tls { get; init; } = new();
 
+    /// <summary>Null unless the data directory is to be encrypted.</summary>
+    public EncryptionOptions? Encryption { get; init; }
+
     public AccessOptions Access { get; init; } = new();
 
     /// <summary>Null unless the node was started in place of redis-server.</summary>

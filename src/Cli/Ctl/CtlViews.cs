@@ -39,6 +39,8 @@ internal static class CtlViews
         new("gains", "Show what balancing has gained and cost, and whether the cluster is ready for announced events.",
             "gains", GainsDrawing.Draw),
         new("costs", "Show the estimated CPU cost of requests, with error margins.", "costs", CostViews.Draw),
+        new("encryption", "Show each node's master key, and how much of its data is not encrypted.", "encryption",
+            EncryptionDrawing.Draw),
         new("alerts", "List the alerts that are currently firing.", "alerts", DrawAlerts),
         new("events", "Show the event log, oldest first.", "events", DrawEvents),
     ];

@@ -86,6 +86,7 @@ public static class NodeOptionsReader
             ScrubMbPerSecond = values.Get(NodeSettings.ScrubMbPerSecond),
             AllowRemote = values.Get(NodeSettings.AllowRemote),
             Tls = tls,
+            Encryption = EncryptionSettings.Read(values),
             Access = AccessSettings.Read(values, tls),
             Surroundings = SurroundingsSettings.Read(values),
             Backup = ContinuousBackupSettings.Read(values),

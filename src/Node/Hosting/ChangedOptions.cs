@@ -18,7 +18,7 @@ internal sealed partial class ChangedOptions
     public ChangedOptions(NodeRuntime node)
     {
         (_node, _path) = (node, Path.Combine(node.Options.Dir, "applied-options"));
-        var last = PropertyFile.TryRead(_path);
+        var last = PropertyFile.TryRead(_path, node.Encryption.Key);
         _changed = [.. Given.Keys.Where(name => last is not null && last.GetValueOrDefault(name) != Given[name])];
         _isApplied = _changed.Length == 0;
         if (_isApplied && last?.Count != Given.Count)
@@ -57,7 +57,7 @@ internal sealed partial class ChangedOptions
     {
         try
         {
-            PropertyFile.Write(_path, Given);
+            PropertyFile.Write(_path, Given, _node.Encryption.Key);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

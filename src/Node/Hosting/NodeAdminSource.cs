@@ -50,6 +50,10 @@ public sealed class NodeAdminSource : IAdminSource
     public NodeOptions Options => _node.Options;
     public int SelfNode => _node.Identity.Number;
 
+    public NodeEncryptionView MeasureEncryption() => new(
+        Options.Id, _node.Encryption.MasterId, _node.Encryption.MeasurePlaintext(_node.Resp.State.Options.SavePath),
+        _node.Encryption.Problem);
+
     public string PeerClusterId => _node.Identity.ClusterId;
     public IClock Clock => _node.Clock;
     public long StartedMs { get; }

@@ -40,12 +40,12 @@ public sealed class NodeRuntime : IAsyncDisposable
     private bool _stopped;
 
     internal NodeRuntime(
-        NodeOptions options, NodeEnvironment environment, NodeDirectory directory, ClusterMembership identity,
+        NodeOptions options, NodeEnvironment environment, NodeEncryption encryption, ClusterMembership identity,
         TlsStore? tls)
     {
-        (Options, Environment, Directory, Identity, Tls) = (options, environment, directory, identity, tls);
+        (Options, Environment, Encryption, Identity, Tls) = (options, environment, encryption, identity, tls);
         Tasks = new NodeTasks(this);
-        _parts = new PartOptions(options, identity, directory.Identity!.DiskId);
+        _parts = new PartOptions(options, identity, Directory.Identity!.DiskId, encryption.Key);
         Logger = environment.Loggers.CreateLogger($"shardstore.{options.Id}");
         Origin = new DirectoryOrigin(this);
         Counters = NewCounters();
@@ -95,10 +95,10 @@ public sealed class NodeRuntime : IAsyncDisposable
             Time = () => Clock.WallMicros,
             Tls = options.Tls.Listen is { } listen ? new TlsClients(tls!, listen) : null,
         };
-        var server = NewClientFront().Create(clients, options.Access);
+        var server = NewClientFront().Create(clients, options.Access with { DataKey = encryption.Key });
         Resp = new RespServer(server, events, environment.Loggers.CreateLogger<RespServer>());
         inbox.Relay = Resp.State.Options.Relay;
-        Transport.Credentials = Credentials = new PeerCredentials(options.Dir, identity.ClusterId, server.Users);
+        Transport.Credentials = Credentials = new(options.Dir, identity.ClusterId, server.Users, encryption.Key);
         SecretKeeper = new PeerSecretKeeper(Core.Metadata, Credentials);
         ChangedOptions = new ChangedOptions(this);
         LoadRecoveredState();
@@ -114,7 +114,7 @@ public sealed class NodeRuntime : IAsyncDisposable
     /// <summary>The other members as this node knows them now.</summary>
     public ImmutableArray<PeerAddress> Peers => _members.Peers;
 
-    public NodeDirectory Directory { get; }
+    public NodeDirectory Directory => Encryption.DataDirectory;
     public ClusterClock Clock { get; } = new(SystemClock.Instance);
     public AppendLog Log { get; }
     public UtilizationFeed Feed { get; }
@@ -135,6 +135,7 @@ public sealed class NodeRuntime : IAsyncDisposable
     public NodeOptions? RejoinOptions { get; private set; }
 
     internal NodeDeparture Departure { get; }
+    internal NodeEncryption Encryption { get; }
     internal ClusterGuard Guard { get; }
     internal PeerCredentials Credentials { get; }
     internal PeerSecretKeeper SecretKeeper { get; }

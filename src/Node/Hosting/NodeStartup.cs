@@ -68,6 +68,8 @@ internal static class NodeStartup
         {
             DirectoryLevel.RequireSupported(directory.Identity?.FinalizedLevel ?? 0, options.Dir);
             var logger = environment.Loggers.CreateLogger($"shardstore.{options.Id}");
+            var encryption = new NodeEncryption(options, directory, logger);
+            await encryption.UnlockAsync(stop);
             FileSystemCheck.Run(options.Dir, logger);
             if (options.Scaling.Rejoins && directory.Identity is { } former
                 && await ClusterEntry.WasRemovedAsync(options, former, logger, stop))
@@ -82,16 +84,18 @@ internal static class NodeStartup
             {
                 FinalizedLevel = CommandLevel.Previous,
             });
+            encryption.Apply(stop);
             if (identity.Secret is { } secret)
-                PeerCredentials.Write(options.Dir, secret);
+                PeerCredentials.Write(options.Dir, secret, encryption.Key);
             LostNodeFence.CheckDirectory(options.Dir, directory.Identity!.DiskId);
             if (RecoveryOrder.Read(options.Dir) is { } order)
             {
                 ControllerLog.Recovering(logger, order.Shards.Length);
-                await RecoverAsync(order, new PartOptions(options, identity, directory.Identity!.DiskId), identity);
+                var parts = new PartOptions(options, identity, directory.Identity!.DiskId, encryption.Key);
+                await RecoverAsync(order, parts, identity);
                 RecoveryOrder.Delete(options.Dir);
             }
-            return new NodeRuntime(options, environment, directory, identity, tls);
+            return new NodeRuntime(options, environment, encryption, identity, tls);
         }
         catch
         {

@@ -43,6 +43,7 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
         _fencing = BackgroundLoop.RestartOnFailureAsync(
             "the check for lost nodes", () => node.Fence.RunAsync(stop), node.Logger, stop);
         _configuring = Task.WhenAll(
+            BackgroundLoop.StopNodeOnFailureAsync(node.Encryption.FollowMasterKeyAsync(stop), node.OnFatal, stop),
             BackgroundLoop.RestartOnFailureAsync(
                 "the peer secret", () => node.SecretKeeper.RunAsync(stop), node.Logger, stop),
             BackgroundLoop.RestartOnFailureAsync(

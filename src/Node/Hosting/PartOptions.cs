@@ -13,13 +13,14 @@ using ShardStore.Node.Network.Transport;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Raft;
 using ShardStore.Storage;
+using ShardStore.Storage.Encryption;
 using ShardStore.Storage.Files;
 using ShardStore.Storage.Log;
 
 namespace ShardStore.Node.Hosting;
 
 /// <summary>What each part of a node runs with, from the node's settings and from who it is.</summary>
-internal sealed class PartOptions(NodeOptions options, ClusterMembership identity, string diskId)
+internal sealed class PartOptions(NodeOptions options, ClusterMembership identity, string diskId, EncryptionKey? key)
 {
     private const int ClusterIdDigits = 16;
     private const int HibernateAfterMs = 3_000;
@@ -47,6 +48,7 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
     public RespServerOptions Clients => new()
     {
         SavePath = Path.GetFullPath(options.RedisServer?.SavePath ?? Path.Combine(options.Dir, "dump.rdb")),
+        IsEncrypted = key is not null,
         Listen = options.Listen,
         StandaloneListen = options.StandaloneListen,
         StandaloneTlsListen = options.Tls.StandaloneListen,
@@ -127,6 +129,7 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
     public OrderSettings Order => new()
     {
         Directory = Path.Combine(options.Dir, "order"),
+        Key = key,
         FoundingNodes = identity.NodeCount,
         ElectionMs = options.ElectionMs,
         HeartbeatMs = options.HeartbeatMs,
@@ -134,12 +137,13 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
 
     private static bool IsLoopback(string host) => new UriBuilder(Uri.UriSchemeHttp, host).Uri.IsLoopback;
 
-    public AppendLog OpenLog() =>
-        AppendLog.Open(DiskFileSystem.Instance, Path.Combine(options.Dir, "log"), new AppendLogOptions());
+    public AppendLog OpenLog() => AppendLog.Open(
+        EncryptedFileSystem.Over(DiskFileSystem.Instance, key), Path.Combine(options.Dir, "log"), new());
 
     public RootedStores OpenStores(ILogger logger) => new(
         new FasterStoreEngine(Stores with
         {
+            Key = key,
             MaySeal = true,
             OnSealingFailed = (directory, failure) => ControllerLog.SealingFailed(logger, directory, failure.Message),
         }),

@@ -4,6 +4,7 @@ using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Interfaces.Users;
 using ShardStore.Node.Network.Transport;
+using ShardStore.Storage.Encryption;
 using ShardStore.Storage.Files;
 
 namespace ShardStore.Node.Hosting;
@@ -16,6 +17,7 @@ internal sealed class PeerCredentials : IPeerCredentials
     private const int PasswordIterations = 100_000;
 
     private readonly string _directory;
+    private readonly EncryptionKey? _key;
     private readonly Accounts _accounts;
     private readonly Lazy<Task<byte[]>>? _passwordKey;
     private volatile PeerSecret? _secret;
@@ -23,10 +25,10 @@ internal sealed class PeerCredentials : IPeerCredentials
     private volatile bool _isBootstrapping;
     private volatile bool _isAlone;
 
-    public PeerCredentials(string directory, string clusterId, UserDirectory users)
+    public PeerCredentials(string directory, string clusterId, UserDirectory users, EncryptionKey? key)
     {
-        (_directory, _accounts) = (directory, users.Accounts);
-        _secret = _saved = Read(directory);
+        (_directory, _accounts, _key) = (directory, users.Accounts, key);
+        _secret = _saved = Read();
         if (users.StartupPassword is { } password)
             _passwordKey = new(() => Task.Run(() => DeriveKey(password, clusterId)));
     }
@@ -43,13 +45,13 @@ internal sealed class PeerCredentials : IPeerCredentials
     public bool RequiresProof => _accounts.Open?.Rights.AdminRoles != AdminRoles.All
         && (_secret is { IsRequired: true } || _isBootstrapping || _isAlone);
 
-    public static void Write(string directory, PeerSecret secret) => PropertyFile.Write(
+    public static void Write(string directory, PeerSecret secret, EncryptionKey? key) => PropertyFile.Write(
         PathIn(directory), new Dictionary<string, string>
         {
             ["key"] = secret.Key,
             ["required"] = secret.IsRequired.ToString(),
             ["distributed"] = secret.IsDistributed.ToString(),
-        });
+        }, key);
 
     public async Task<byte[][]> GetKeysAsync()
     {
@@ -78,14 +80,14 @@ internal sealed class PeerCredentials : IPeerCredentials
     {
         if (_secret is not { } secret || secret == _saved)
             return;
-        Write(_directory, secret);
+        Write(_directory, secret, _key);
         _saved = secret;
     }
 
     private static string PathIn(string directory) => Path.Combine(directory, "peer-secret");
 
     /// <summary>The metadata replaces a corrupt file.</summary>
-    private static PeerSecret? Read(string directory) => PropertyFile.TryRead(PathIn(directory)) is { } file
+    private PeerSecret? Read() => PropertyFile.TryRead(PathIn(_directory), _key) is { } file
         ? new PeerSecret(file["key"], bool.Parse(file["required"]), bool.Parse(file["distributed"])) : null;
 
     private static byte[] DeriveKey(string password, string clusterId) => Rfc2898DeriveBytes.Pbkdf2(

@@ -175,6 +175,7 @@ internal sealed class ApiWalkthrough(TestCluster cluster, ApiRecorder api)
         await api.GetAsync<IReadOnlyList<EventView>>("events?limit=1");
         await api.GetAsync<ReplicaCountView>("replicas");
         await api.CallAsync<ReplicaCountView>(Put, "replicas", new ReplicaCountRequest(3));
+        await api.GetAsync<EncryptionView>("encryption");
         await api.GetAsync<UpgradeView>("upgrade");
         await api.CallAsync<UpgradeView>(Post, "upgrade/finalize");
         await api.GetAsync<CanStopView>("nodes/n2/can-stop");

@@ -88,6 +88,11 @@ public sealed class RollbackTests(ITestOutputHelper output)
         Assert.Contains(Finalized, await CtlAsync(fresh, "upgrade", "status"));
         await fresh.StopAsync(0);
         await AssertRefusesDirectoryAsync(fresh, 0);
+
+        await using (var encrypted = InProcessCommand.Start(
+            [.. fresh.ArgumentsOf(0), "--encryption-key-command", $"echo {new string('7', 64)}"]))
+            (await fresh.ConnectAtOnceAsync()).Dispose();
+        await AssertRefusesDirectoryAsync(fresh, 0, "its format is version 4");
     }
 
     /// <summary>CI has these rejections with stand-ins, in <see cref="ReleaseArchiveTests"/> and the tests of a node.
@@ -204,13 +209,14 @@ public sealed class RollbackTests(ITestOutputHelper output)
         await CtlAsync(cluster, "migrate", $"{shard}", "--from", holders[0], "--to", spare.Name, "--watch");
     }
 
-    private static async Task AssertRefusesDirectoryAsync(LiveCluster cluster, int node)
+    private static async Task AssertRefusesDirectoryAsync(
+        LiveCluster cluster, int node, string reason = "supports only level 6")
     {
         var before = ContentsOf(cluster.DirOf(node));
         cluster.StartProgram(node, await BuildAsync(Previous));
         var (code, errors) = await cluster.WaitEndAsync(node, s_patience);
         Assert.Equal(1, code);
-        Assert.Contains("supports only level 6", errors);
+        Assert.Contains(reason, errors);
         Assert.Equal(before, ContentsOf(cluster.DirOf(node)));
     }
 

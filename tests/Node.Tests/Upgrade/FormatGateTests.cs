@@ -31,6 +31,7 @@ public sealed class FormatGateTests
         ["tag ControlKind 37"] = Features.ClusterPauses,
         ["tag PublishMarker 5"] = Features.LostPublishers,
         ["tag PublishMarker 6"] = Features.LostPublishers,
+        ["version NodeDirectory 4"] = Features.Release16Check,
         ["version PeerGreeting 6"] = Features.Release16Check,
         ["version UtilizationBlock 7"] = Features.Backlogs,
     };

@@ -1,5 +1,6 @@
 using System.Globalization;
 using ShardStore.Storage;
+using ShardStore.Storage.Encryption;
 using ShardStore.Storage.Files;
 
 namespace ShardStore.Node.Control.Consensus;
@@ -25,6 +26,7 @@ internal sealed class OrderDirectory : IDisposable
         _path = path;
         DurableFile.CreateDirectories(LogPath);
         DurableFile.CreateDirectories(Snapshots.FullName);
+        OrderLogEncryption.FinishConversion(path);
         var (votePath, membersPath) = (Path.Combine(LogPath, "state"), Path.Combine(path, "members"));
         if (new FileInfo(votePath) is { Exists: false } or { Length: 0 })
             DurableFile.Write(votePath, new byte[OrderVote.FileBytes]);
@@ -36,6 +38,9 @@ internal sealed class OrderDirectory : IDisposable
             throw new StorageCorruptException(membersPath, 0, "a list of voters");
         Corruption = _vote.Repaired ?? _members.Repaired;
     }
+
+    /// <inheritdoc cref="OrderSettings.Key"/>
+    public EncryptionKey? Key { get; init; }
 
     public OrderVote Vote { get; }
 
@@ -85,6 +90,13 @@ internal sealed class OrderDirectory : IDisposable
         }
         // The only voter commits whatever it has.
         check.CorrectIndexes(Members.Voters.Count == 1 ? long.MaxValue : Math.Max(position, Members.Version));
+    }
+
+    /// <summary>Must be called between <see cref="RepairLog"/> and the opening of the log.</summary>
+    public void EncryptLog()
+    {
+        if (Key is { } key && !OrderLogEncryption.IsDone(_path))
+            OrderLogEncryption.Convert(_path, new OrderLogCheck(LogPath, NewestSnapshot()), key);
     }
 
     /// <summary>The log durably holds everything that a current leader has.</summary>

@@ -103,6 +103,8 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
     public async Task ReplicateAsync(byte[] entry, CancellationToken token)
     {
         var cluster = Volatile.Read(ref _cluster) ?? throw new NotLeaderException();
+        if (settings.Key is { } key)
+            entry = OrderLogEncryption.Encrypt(entry, key);
         await cluster.ReplicateAsync(entry, context: null, token);
         await AnnounceCommitAsync(cluster, token);
     }
@@ -192,13 +194,14 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
         var besides = BackgroundLoop.StopNodeOnFailureAsync(beside(_stop.Token), settings.OnFatal, _stop.Token);
         try
         {
-            using var files = new OrderDirectory(settings.Directory);
+            using var files = new OrderDirectory(settings.Directory) { Key = settings.Key };
             var members = files.Members;
             await FoundAsync(members);
             files.RepairLog((long)RecoveredPosition);
+            files.EncryptLog();
             _connections.MayConnect = () => !files.IsRefetching;
             _files = files;
-            await using var machine = new OrderMachine(files.Snapshots, state, members);
+            await using var machine = new OrderMachine(files.Snapshots, state, members) { Key = settings.Key };
             await machine.RestoreAsync(_stop.Token);
             await using var log = new OrderLog(OrderLog.OptionsFor(settings.Directory), files, machine, space);
             // The replay may change the configuration, which DotNext reads when it starts.

@@ -54,7 +54,7 @@ internal sealed class OrderLog(
     {
         if (reader is ILogEntryConsumer<IRaftLogEntry, Result<ReplicationStatus>> sender)
         {
-            var request = new ReplicationRequest(sender, files.Vote.Term);
+            var request = new ReplicationRequest(sender, files.Vote.Term) { Key = files.Key };
             reader = (ILogEntryConsumer<IRaftLogEntry, TResult>)(object)request;
         }
         return ReadAsync(reader, startIndex, endIndex, token);
@@ -84,7 +84,8 @@ internal sealed class OrderLog(
         if (known < received.Length)
         {
             await WaitForRoomAsync(EntryBytesLeast, token).ConfigureAwait(false);
-            await using var added = new LogEntryProducer<WholeEntry>(received[known..]);
+            await using var added = new LogEntryProducer<WholeEntry>(
+                Array.ConvertAll(received[known..], entry => OrderLogEncryption.Encrypt(entry, files.Key)));
             await AppendAsync(added, startIndex + known, skipCommitted, token).ConfigureAwait(false);
         }
         await _flushing.WaitAsync(token).ConfigureAwait(false);

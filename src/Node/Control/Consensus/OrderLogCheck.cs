@@ -84,6 +84,55 @@ internal sealed class OrderLogCheck
         DurableFile.Overwrite(CheckpointPath, bytes);
     }
 
+    /// <summary>Writes "data" and "metadata" to another directory, with each command replaced by a payload that is at
+    /// least as long. The payloads of the entries that are not used any more become zeros.</summary>
+    public void CopyTo(string target, Func<byte[], byte[]> replace)
+    {
+        if (Corruption is not null)
+            throw Corruption;
+        var (data, metadata) = (new Dictionary<string, byte[]>(), FilesOf("metadata").ToDictionary(path => path, Load));
+        var address = _entries.FirstOrDefault()?.Address ?? 0;
+        foreach (var entry in _entries)
+        {
+            var payload = PayloadOf(entry)!;
+            payload = entry is { Length: > 0, IsConfiguration: false } ? replace(payload) : payload;
+            var (path, offset, _) = SlotOf(entry.Index);
+            var slot = metadata[path].AsSpan(offset, SlotBytes);
+            BinaryPrimitives.WriteInt64LittleEndian(slot[8..], payload.Length);
+            BinaryPrimitives.WriteInt64LittleEndian(slot[16..], address);
+            BinaryPrimitives.WriteUInt64BigEndian(slot[HeaderBytes..], HashOf(payload, slot[..HeaderBytes]));
+            for (var rest = payload.AsSpan(); !rest.IsEmpty;)
+            {
+                var (number, at) = Math.DivRem(address, OrderLog.DataFileBytes);
+                var count = (int)Math.Min(rest.Length, OrderLog.DataFileBytes - at);
+                rest[..count].CopyTo(DataFile(PathOf("data", number)).AsSpan((int)at));
+                rest = rest[count..];
+                address += count;
+            }
+        }
+        Array.ForEach(FilesOf("data"), path => DataFile(path));
+        Directory.CreateDirectory(target);
+        foreach (var (path, bytes) in metadata.Concat(data))
+        {
+            var copy = new FileInfo(Path.Combine(target, Path.GetRelativePath(_directory, path)));
+            copy.Directory!.Create();
+            File.WriteAllBytes(copy.FullName, bytes);
+        }
+
+        byte[] DataFile(string path) => data.GetValueOrDefault(path) ?? (data[path] = new byte[OrderLog.DataFileBytes]);
+    }
+
+    private static ulong HashOf(byte[] payload, ReadOnlySpan<byte> header)
+    {
+        var hash = new XxHash3();
+        hash.Append(payload);
+        hash.Append(header);
+        return hash.GetCurrentHashAsUInt64();
+    }
+
+    private string[] FilesOf(string kind) =>
+        Path.Combine(_directory, kind) is var path && Directory.Exists(path) ? Directory.GetFiles(path) : [];
+
     private void ReadCheckpoint()
     {
         var bytes = Load(CheckpointPath).AsSpan();
@@ -115,16 +164,17 @@ internal sealed class OrderLogCheck
             Length: BinaryPrimitives.ReadInt64LittleEndian(bytes[8..]),
             Address: BinaryPrimitives.ReadInt64LittleEndian(bytes[16..]), (bytes[24] & ConfigurationFlag) != 0);
         if (entry.Term >= earlier.Term && entry.Address >= earlier.Address + earlier.Length
-            && HashOf(entry, bytes[..HeaderBytes]) == BinaryPrimitives.ReadUInt64BigEndian(bytes[HeaderBytes..]))
+            && PayloadOf(entry) is { } payload
+            && HashOf(payload, bytes[..HeaderBytes]) == BinaryPrimitives.ReadUInt64BigEndian(bytes[HeaderBytes..]))
             return entry;
         var expected = $"the checksum of entry {index} in {PathOf("data", entry.Address / OrderLog.DataFileBytes)}";
         return entry with { Corruption = new StorageCorruptException(path, offset, expected) };
     }
 
     /// <summary>Null if the payload is not in the files.</summary>
-    private ulong? HashOf(StoredEntry entry, ReadOnlySpan<byte> header)
+    private byte[]? PayloadOf(StoredEntry entry)
     {
-        var hash = new XxHash3();
+        using var payload = new MemoryStream();
         for (var (address, left) = (entry.Address, entry.Length); left > 0;)
         {
             var (number, offset) = Math.DivRem(address, OrderLog.DataFileBytes);
@@ -132,11 +182,10 @@ internal sealed class OrderLogCheck
             var count = (int)Math.Min(left, file.Length - offset);
             if (offset < 0 || count <= 0)
                 return null;
-            hash.Append(file.AsSpan((int)offset, count));
+            payload.Write(file.AsSpan((int)offset, count));
             (address, left) = (address + count, left - count);
         }
-        hash.Append(header);
-        return hash.GetCurrentHashAsUInt64();
+        return payload.ToArray();
     }
 
     /// <summary>The bytes are empty if the file is missing or too short.</summary>

@@ -1,9 +1,9 @@
-using System.Buffers;
 using System.Collections.Concurrent;
 using System.Globalization;
 using DotNext.IO;
 using DotNext.Net.Cluster.Consensus.Raft.Membership;
 using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
+using ShardStore.Storage.Encryption;
 
 namespace ShardStore.Node.Control.Consensus;
 
@@ -21,6 +21,9 @@ internal sealed class OrderMachine(DirectoryInfo directory, IOrderedState state,
     private static readonly TimeSpan s_fetchWait = TimeSpan.FromMilliseconds(20);
     private int _entries;
     private long _bytes;
+
+    /// <inheritdoc cref="OrderSettings.Key"/>
+    public EncryptionKey? Key { get; init; }
 
     /// <summary>Returns whether the state has reached the index. If not, the fetch continues in the background.
     /// </summary>
@@ -45,7 +48,8 @@ internal sealed class OrderMachine(DirectoryInfo directory, IOrderedState state,
         // A new leader's first entry and changes of members hold no command.
         if (!entry.TryGetPayload(out var payload) || payload.IsEmpty)
             return false;
-        await state.ApplyAsync((ulong)entry.Index, payload.ToArray(), token).ConfigureAwait(false);
+        await state.ApplyAsync((ulong)entry.Index, OrderLogEncryption.Decrypt(payload, Key), token)
+            .ConfigureAwait(false);
         _bytes += payload.Length;
         if (++_entries < EntriesPerSnapshot && _bytes < BytesPerSnapshot)
             return false;

@@ -1,5 +1,6 @@
 using System.Runtime.ExceptionServices;
 using ShardStore.Node.Network.Transport;
+using ShardStore.Storage.Encryption;
 
 namespace ShardStore.Node.Control.Consensus;
 
@@ -8,6 +9,9 @@ public sealed record OrderSettings
 {
     /// <summary>Of the log and the votes.</summary>
     public required string Directory { get; init; }
+
+    /// <summary>Encrypts the commands in the log; null if the node is not encrypted.</summary>
+    public EncryptionKey? Key { get; init; }
 
     /// <summary>To and from other nodes.</summary>
     public PeerStreams Streams { get; init; } = new((_, _) => false);

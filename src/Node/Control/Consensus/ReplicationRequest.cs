@@ -1,5 +1,6 @@
 using DotNext.IO.Log;
 using DotNext.Net.Cluster.Consensus.Raft;
+using ShardStore.Storage.Encryption;
 
 namespace ShardStore.Node.Control.Consensus;
 
@@ -18,6 +19,9 @@ internal sealed class ReplicationRequest(ILogEntryConsumer<IRaftLogEntry, Result
     /// slow network in one piece.</summary>
     private const long BytesMax = 4 << 20;
 
+    /// <summary>The key with which the commands in this node's log are encrypted, if any.</summary>
+    public EncryptionKey? Key { get; init; }
+
     public async ValueTask<Result<ReplicationStatus>> ReadAsync<TEntry, TList>(
         TList entries, long? snapshotIndex, CancellationToken token)
         where TEntry : IRaftLogEntry
@@ -31,6 +35,14 @@ internal sealed class ReplicationRequest(ILogEntryConsumer<IRaftLogEntry, Result
                 ? With(response, HeartbeatResult.Replicated) : WithoutCounting(response);
         }
         var count = CountWithinLimit<TEntry, TList>(entries);
+        if (Key is { } key && count > 0)
+        {
+            var plain = new WholeEntry[count];
+            for (var i = 0; i < count; i++)
+                plain[i] = OrderLogEncryption.Decrypt(await WholeEntry.OfAsync(entries[i], token), key);
+            var response = await sender.ReadAsync<WholeEntry, WholeEntry[]>(plain, null, token).ConfigureAwait(false);
+            return count == entries.Count ? response : WithoutCounting(response);
+        }
         return count == entries.Count
             ? await sender.ReadAsync<TEntry, TList>(entries, null, token).ConfigureAwait(false)
             : WithoutCounting(

@@ -24,13 +24,14 @@ internal readonly record struct WholeEntry(
     {
         var whole = new List<WholeEntry>();
         while (await entries.MoveNextAsync().ConfigureAwait(false))
-        {
-            var entry = entries.Current;
-            var content = await entry.ToByteArrayAsync(token: token).ConfigureAwait(false);
-            whole.Add(new WholeEntry(content, entry.Term, entry.CommandId, entry.IsConfiguration));
-        }
+            whole.Add(await OfAsync(entries.Current, token).ConfigureAwait(false));
         return [.. whole];
     }
+
+    public static async ValueTask<WholeEntry> OfAsync<TEntry>(TEntry entry, CancellationToken token)
+        where TEntry : IRaftLogEntry =>
+        new(await entry.ToByteArrayAsync(token: token).ConfigureAwait(false), entry.Term, entry.CommandId,
+            entry.IsConfiguration);
 
     public bool TryGetMemory(out ReadOnlyMemory<byte> memory)
     {

@@ -175,6 +175,8 @@ internal sealed class AdminRoutes
                 "Get each node's release, whether a rollback is possible, and which features wait.", upgrade.GetAsync),
             Operate("POST", $"{Api}/upgrade/finalize",
                 "Enable the formats of this release. A rollback is impossible afterward.", upgrade.FinalizeAsync),
+            View("GET", $"{Api}/encryption", "Get each node's master key, and how much of its data is not encrypted.",
+                new EncryptionEndpoints(context).GetAsync),
             View("GET", $"{Api}/replicas",
                 "Get the replica count and the number of shards that differ from it.", replicas.GetAsync),
             Operate("PUT", $"{Api}/replicas", "Change the replica count.", replicas.PutAsync),

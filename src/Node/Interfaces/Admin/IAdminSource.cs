@@ -116,6 +116,9 @@ public interface IAdminSource
     /// <summary>The slow log of this node, the newest entry first.</summary>
     IReadOnlyList<SlowLog.Entry> SlowCommands();
 
+    /// <summary>Reads the data directory.</summary>
+    NodeEncryptionView MeasureEncryption() => new(Options.Id, KeyId: null, PlaintextBytes: 0, Problem: null);
+
     TransactionsView Transactions => new();
 
     Task<MetaResult> CancelAsync(long migration, CancellationToken cancellation);

@@ -39,6 +39,9 @@ public sealed record RespServerOptions
     /// <summary>The full path of the file that SAVE writes.</summary>
     public string? SavePath { get; init; }
 
+    /// <summary>The node must write no plaintext, and therefore no RDB file.</summary>
+    public bool IsEncrypted { get; init; }
+
     public IDiskSpace Space { get; init; } = AmpleSpace.Instance;
 
     /// <summary>Password of the default user; null = none needed.</summary>

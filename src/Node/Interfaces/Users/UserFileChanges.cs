@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using ShardStore.Storage.Encryption;
 using ShardStore.Storage.Files;
 
 namespace ShardStore.Node.Interfaces.Users;
@@ -13,16 +14,19 @@ internal sealed class UserFileChanges
     private const string AllEntries = "all";
 
     private readonly string? _path;
+    private readonly EncryptionKey? _key;
     private Dictionary<string, string>? _unsaved;
 
     /// <param name="directory">The node's data directory; null if it has none.</param>
     /// <param name="files">Null if the node has none, or cannot read them. Neither removes a user.</param>
-    public UserFileChanges(string? directory, UserFiles? files)
+    /// <param name="key">Null if the directory is not encrypted.</param>
+    public UserFileChanges(string? directory, UserFiles? files, EncryptionKey? key)
     {
+        _key = key;
         if (directory is null)
             return;
         _path = Path.Combine(directory, "applied-users");
-        var last = PropertyFile.TryRead(_path);
+        var last = PropertyFile.TryRead(_path, key);
         IsFirstStart = last is null;
         if (files is null)
         {
@@ -51,7 +55,7 @@ internal sealed class UserFileChanges
     public void Save()
     {
         if (_unsaved is not null)
-            PropertyFile.Write(_path!, _unsaved);
+            PropertyFile.Write(_path!, _unsaved, _key);
         _unsaved = null;
     }
 

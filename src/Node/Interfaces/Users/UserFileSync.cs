@@ -45,7 +45,7 @@ internal sealed class UserFileSync
             _closedDefault = recorded.Default;
         }
         Initial = recorded ?? _files?.Overwrite(UserTable.Founding) ?? UserTable.Founding;
-        _changes = new UserFileChanges(directory, _files);
+        _changes = new UserFileChanges(directory, _files, options.DataKey);
         // Tools generate a new --requirepass for a volume that they keep, and expect all permissions with it.
         _resets = options.ResetUsers || (options.Password is not null && recorded is not null
             && (_changes.IsFirstStart || _changes.Changed.Contains(UserFiles.PasswordEntry)));

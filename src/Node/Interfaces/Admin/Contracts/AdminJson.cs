@@ -68,6 +68,7 @@ namespace ShardStore.Node.Interfaces.Admin.Contracts;
 [JsonSerializable(typeof(ReplicaCountView))]
 [JsonSerializable(typeof(ReplicaCountRequest))]
 [JsonSerializable(typeof(UpgradeView))]
+[JsonSerializable(typeof(EncryptionView))]
 [JsonSerializable(typeof(EntryRequest))]
 [JsonSerializable(typeof(EntryView))]
 [JsonSerializable(typeof(SessionRequest))]

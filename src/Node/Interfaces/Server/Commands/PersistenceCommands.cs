@@ -60,6 +60,8 @@ internal static class PersistenceCommands
     {
         var path = session.Server.Options.SavePath;
         var error = path is null ? "ERR this server has no data directory"
+            : session.Server.Options.IsEncrypted ? "ERR this node encrypts its data at rest, but an RDB file would be "
+                + "plaintext; use `shardstore ctl backup --key-file`, or download one with `redis-cli --rdb`"
             : RdbSnapshot.Refuse(session, request.Spec.Name);
         var saving = error is null ? session.Server.Saves.TryStart(path!, ShardFanOut.OwnShards(session)) : null;
         if (saving is null)
