@@ -102,6 +102,13 @@ groups:
           severity: error
         annotations:
           summary: "The continuous backup has fallen behind; see `shardstore ctl backup status`"
+      - alert: ShardStoreStandbyBehind
+        expr: min by (job) (shardstore_standby_lag_seconds) > 60
+        for: 2m
+        labels:
+          severity: error
+        annotations:
+          summary: "The standby has fallen behind its primary; see `shardstore ctl standby status`"
       - alert: ShardStoreLogSyncSlow
         expr: max by (job, instance) (shardstore_wal_fsync_duration_seconds{quantile="0.99"}) > 0.5
         for: 5m

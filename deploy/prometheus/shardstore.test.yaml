@@ -292,6 +292,20 @@ tests:
           - exp_labels: { severity: error }
             exp_annotations:
               summary: "The continuous backup has fallen behind; see `shardstore ctl backup status`"
+  - name: a standby whose primary has stopped archiving
+    interval: 30s
+    input_series:
+      - series: shardstore_standby_lag_seconds{instance="a"}
+        values: 5+30x10
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: ShardStoreStandbyBehind
+      - eval_time: 4m
+        alertname: ShardStoreStandbyBehind
+        exp_alerts:
+          - exp_labels: { severity: error }
+            exp_annotations:
+              summary: "The standby has fallen behind its primary; see `shardstore ctl standby status`"
   - name: a corrupt and slow disk
     interval: 30s
     input_series:

@@ -130,6 +130,13 @@ internal static class Examples
             "shardstore ctl restore --from s3://bucket/prod --at 10m --with-users --with-policy --with-settings",
             "shardstore ctl restore --from s3://bucket/prod --at 2031-05-04T13:30:00Z --match 'cart:*' --dry-run",
         ],
+        ["standby"] =
+        [
+            "shardstore ctl standby status",
+            "shardstore ctl --admin http://10.0.0.1:8001 standby demote     on the primary",
+            "shardstore ctl --admin http://10.0.1.1:8001 standby promote    then on the standby",
+            "shardstore ctl standby reseed --from s3://bucket/second-site --yes",
+        ],
         ["recover"] =
         [
             "shardstore ctl recover plan --lost n2,n3",

@@ -155,6 +155,9 @@ public sealed record NodeOptions
     /// <summary>Null unless the node is to start a continuous backup.</summary>
     public ContinuousBackupOptions? Backup { get; init; }
 
+    /// <summary>Null unless a cluster that this node bootstraps is to be a standby.</summary>
+    public StandbyOptions? Standby { get; init; }
+
     public ScalingOptions Scaling { get; init; } = new();
 
     /// <summary>What of the above must agree with a cluster that exists.</summary>

@@ -15,7 +15,8 @@ public class LayerTests
     [
         "Hosting",
         .. Layer("Interfaces", "Integrations", "Admin", "Server", "Users"),
-        .. Layer("Control", "Archive", "Recovery", "Scaling", "Balancing", "Migration", "Consensus", "Scrubbing"),
+        .. Layer(
+            "Control", "Standby", "Archive", "Recovery", "Scaling", "Balancing", "Migration", "Consensus", "Scrubbing"),
         .. Layer("Coordination", "Changes", "Transactions", "Forwarding", "Eviction", "Cluster", "Questions"),
         .. Layer("ClusterState", "Metadata", "Events"),
         .. Layer(

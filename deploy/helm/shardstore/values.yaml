@@ -68,6 +68,13 @@ backup:
   # A Secret whose key backup.key encrypts the repository.
   keySecret: ""
 
+# Makes a new cluster a standby of another one. It uses the credentials and the key of `backup`, and starts `backup.to`
+# only after its promotion.
+standby:
+  # The repository of the primary's continuous backup.
+  of: ""
+  encrypted: false
+
 monitoring:
   # Creates a ServiceMonitor, which needs the Prometheus Operator.
   enabled: false

@@ -58,6 +58,7 @@ internal static class CtlVerb
         verb.Add(BackupCommand.Build(Open));
         verb.Add(RestoreCommand.Build(Open, environment));
         verb.Add(RecoverCommand.Build(Open));
+        verb.Add(StandbyCommand.Build(Open));
         return verb;
     }
 

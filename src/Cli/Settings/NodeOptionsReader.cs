@@ -90,6 +90,7 @@ public static class NodeOptionsReader
             Access = AccessSettings.Read(values, tls),
             Surroundings = SurroundingsSettings.Read(values),
             Backup = ContinuousBackupSettings.Read(values),
+            Standby = StandbySettings.Read(values),
             LogLevel = ServerSettings.ReadLogLevel(values),
             Parameters = ServerSettings.ReadParameters(values),
             Demands = Demands(values),

@@ -196,7 +196,7 @@ public static class NodeSettings
         MemoryMb, ClientMb, ClientsMb, ForecastStepSeconds, ForecastSeasonSteps, Balancer, Model, ElectionMs,
         HeartbeatMs, ReadMode, CheckpointMb, DiskReserveMb, ScrubMbPerSecond, AllowRemote, .. TlsSettings.All,
         .. AccessSettings.All, .. SurroundingsSettings.All, .. ScalingSettings.All, .. ServerSettings.All,
-        .. ContinuousBackupSettings.All, .. EncryptionSettings.All,
+        .. ContinuousBackupSettings.All, .. StandbySettings.All, .. EncryptionSettings.All,
     ];
 
     internal static Setting<HostPort> WithSources(Setting<HostPort> setting) => setting with

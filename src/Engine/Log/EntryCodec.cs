@@ -34,6 +34,8 @@ public static class EntryCodec
 {
     public const byte FormatVersion = 1;
 
+    internal const int TimedHeadBytes = 10;
+
     // The flags of a command. Release 1.1 reads only whether the level is at least 1, and 1.0 only the protocol.
     internal const int FlagResp3 = 1;
     internal const int FlagLevel1 = 2;
@@ -85,11 +87,11 @@ public static class EntryCodec
 
     private static void WriteHead(ShardEntryKind kind, long nowMs, int count, IBufferWriter<byte> into)
     {
-        var head = into.GetSpan(10);
+        var head = into.GetSpan(TimedHeadBytes);
         head[0] = FormatVersion;
         head[1] = (byte)kind;
         BinaryPrimitives.WriteInt64LittleEndian(head[2..], nowMs);
-        into.Advance(10);
+        into.Advance(TimedHeadBytes);
         Varint.Write(into, count);
     }
 

@@ -22,10 +22,16 @@ public sealed class EntryParts
     /// <summary>Some interleaved parts have been added, but not their last one.</summary>
     public bool IsInterleaving { get; private set; }
 
+    /// <summary>The leader's time in the entry whose parts have been added.</summary>
+    public long? TimeMs => _parts is [{ Length: >= EntryCodec.TimedHeadBytes } first, ..]
+        ? EntryCodec.TimeOf(first.Span) : null;
+
     public static bool IsInterleaved(ReadOnlySpan<byte> payload) =>
         payload is [_, _, var flags, ..] && IsPart(payload) && (flags & FlagInterleaved) != 0;
 
     public static bool IsFirst(ReadOnlySpan<byte> part) => part is [_, _, var flags, ..] && (flags & FlagFirst) != 0;
+
+    public static bool IsLast(ReadOnlySpan<byte> part) => part is [_, _, var flags, ..] && (flags & FlagLast) != 0;
 
     public static bool IsPart(ReadOnlySpan<byte> payload) => EntryCodec.KindOf(payload) == ShardEntryKind.Part;
 

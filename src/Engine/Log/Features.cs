@@ -140,6 +140,9 @@ public static class Features
     public static Feature SparseBitOperations { get; } = new(
         CommandLevel.Release16, "BITOP stores a sparse result for sparse bitmaps.");
 
+    public static Feature Standbys { get; } = new(
+        CommandLevel.Release16, "A cluster can be demoted, and can follow another one as its standby.");
+
     public static Feature CheckedRecoveries { get; } = new(
         CommandLevel.Release15, "A recovery is rejected if a move has retired one of the replicas in its plan.");
 

@@ -39,7 +39,8 @@ internal sealed partial class ClientFront(NodeCore core, ILogger logger)
             Tenants = core.Hosts.Tenants,
             KeyUses = core.Eviction.Uses,
         };
-        var server = new ServerState(clients, core.Router, core.Routing);
+        var server = new ServerState(clients, core.Router, core.Routing) { Gate = core.Hosts.Gate };
+        server.Gate.Closed += server.CloseConnections;
         clients.Live.Events.Gate = core.Gateway.HeldMessages;
         core.Health?.Changed += failure => OnHealthChanged(server, failure);
         server.Questions.Connect(core.Metadata);

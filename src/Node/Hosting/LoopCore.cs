@@ -33,7 +33,10 @@ public sealed class LoopCore
         Handover = new Handover(host, meta, tally, node.Peers);
         CatchUp = new ReplicaCatchUp(host, meta);
         Scrub = new ScrubPart(host, meta, Handover.Give, log);
-        _reconciler = new ReplicaReconciler(host, meta, new ReplicaFactory(host));
+        _reconciler = new ReplicaReconciler(host, meta, new ReplicaFactory(host))
+        {
+            TakeSeed = (loop, shard, done) => TakeSeed(loop, shard, done),
+        };
         _children = new ChildKeeper(meta, Handover.Give);
         _leaders = new LeaderReporter(host, meta);
         _members = new MembershipKeeper(host, meta, node.Pace);
@@ -44,6 +47,8 @@ public sealed class LoopCore
 
     public ReplicaHost Host { get; }
     internal RequestDispatcher Requests { get; init; } = null!;
+
+    internal SeedSource TakeSeed { get; init; } = null!;
 
     internal IntentRecovery Intents { get; init; } = null!;
 

@@ -5,6 +5,7 @@ using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Archive;
 using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Control.Recovery;
+using ShardStore.Node.Control.Standby;
 using ShardStore.Node.Coordination.Changes;
 using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Coordination.Questions;
@@ -73,6 +74,8 @@ public sealed class NodeAdminSource : IAdminSource
     public ArchiveProgress? BackupProgress => _node.Core.Backup.Progress;
 
     public MajorityRecovery Recovery => _node.Core.Recovery;
+
+    public ClusterRoles Roles => _node.Core.Roles;
 
     public IReadOnlyList<ChangeStreamState> LatestChangeStreams => _node.Core.Changes.Latest;
 

@@ -6,6 +6,7 @@ using ShardStore.Node.Control.Migration;
 using ShardStore.Node.Control.Recovery;
 using ShardStore.Node.Control.Scaling;
 using ShardStore.Node.Control.Scrubbing;
+using ShardStore.Node.Control.Standby;
 using ShardStore.Node.Coordination.Changes;
 using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Coordination.Eviction;
@@ -73,6 +74,7 @@ public sealed class NodeCore
         Bootstrap = new ClusterBootstrap(first, Meta, Questions, founding.Self, command)
         {
             SplitsByDefault = founding.SplitsByDefault,
+            StandbyOf = founding.Standby.Source,
         };
         _crossings = new CrossingReporter(first.Clock, Meta, Crossings);
         _reporter = new NodeReporter(first.Clock, Meta, founding.Self);
@@ -86,6 +88,7 @@ public sealed class NodeCore
         if (founding.Controller is { } controller)
             (Balancing, Scaling) = controller.NewJobs(Metadata);
         Backup = new ContinuousBackup(Hosts, Metadata, founding.Backup, founding.Self.DiskId);
+        Roles = new ClusterRoles(Hosts, Metadata, Backup, founding.Backup, StandbySeamsOf(founding));
         Recovery = new MajorityRecovery(Hosts, Metadata, founding.Recovery, Transactions.OpenCommits);
         // Ahead of what is on each loop, which acts on the record that is published here.
         first.Ticked += Tick;
@@ -132,6 +135,8 @@ public sealed class NodeCore
     internal ContinuousBackup Backup { get; }
     internal MajorityRecovery Recovery { get; }
 
+    internal ClusterRoles Roles { get; }
+
     public SlotHistory SlotHistory { get; }
 
     public SlotCrossings Crossings { get; } = new();
@@ -163,10 +168,17 @@ public sealed class NodeCore
             Relays = new LoopRelays(meta, Gateway.ForwarderOf(host.Options.Loop)),
             Requests = requests,
             Intents = recovery,
+            TakeSeed = (loop, shard, done) => Roles.Follower.TakeSeed(loop, shard, done),
             Health = Health,
             Cuts = new BackupCuts(requests, Routing),
         };
     }
+
+    private StandbySeams StandbySeamsOf(NodeFounding founding) => founding.Standby with
+    {
+        IsDown = IsDown,
+        ShardsOf = host => Loops[host.Options.Loop].Requests.Shards,
+    };
 
     private bool IsDown(int node) => node == Routing.SelfNode ? Health?.Failure is not null : Routing.IsDown(node);
 
@@ -196,6 +208,7 @@ public sealed class NodeCore
         Balancing?.Tick(nowMicros);
         Scaling?.Tick(nowMicros);
         Backup.Tick(nowMicros);
+        Roles.Tick(nowMicros);
         Changes.Tick(nowMicros);
     }
 }
@@ -235,6 +248,8 @@ public sealed record NodeFounding
     internal PeerRouter? Routes { get; init; }
 
     internal BackupSeams Backup { get; init; } = new();
+
+    internal StandbySeams Standby { get; init; } = new();
 
     internal RecoverySeams Recovery { get; init; } = new(() => [], _ => throw new IOException("it cannot restart"));
 }

@@ -84,7 +84,8 @@ public sealed class NodeRuntime : IAsyncDisposable
         Balancer = NewBalancer();
         Core = new NodeCore(_parts.Host, [.. seams], Founding(streams));
         inbox.Attach(Core);
-        stores.DeleteAllBut(Core.Hosts.Directories, Core.Hosts.TryKeepCopy);
+        stores.DeleteAllBut(
+            Core.Hosts.Directories, name => Core.Hosts.TryKeepCopy(name) || Core.Roles.Follower.TryKeep(name));
         Opening = new OpenerThreads(Core, Logger);
         Loops = new NodeLoops(Core, events);
         Stalls = new StallLookout(Core, Committer, options.Id, Logger);

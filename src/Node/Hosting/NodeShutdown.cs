@@ -73,5 +73,6 @@ internal static class NodeShutdown
             group.Machine.Store.Dispose();
         }
         node.Core.Opener.CloseUnused();
+        node.Core.Roles.Follower.CloseStores();
     }
 }

@@ -1,8 +1,11 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using ShardStore.Engine;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Archive.Objects;
 using ShardStore.Node.Control.Consensus;
 using ShardStore.Node.Control.Recovery;
 using ShardStore.Node.Control.Scaling;
+using ShardStore.Node.Control.Standby;
 using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Interfaces.Admin;
 using ShardStore.Node.Interfaces.Integrations;
@@ -77,6 +80,8 @@ internal static class NodeStartup
                 ControllerLog.Rejoining(logger, options.Dir);
                 directory.Erase();
             }
+            if (directory.Identity is null && options.Enter is null && PartOptions.SourceOf(options) is { } source)
+                await CheckStandbyAsync(source, stop);
             var identity = await ClusterMembership.OfAsync(options, directory.Identity, logger, stop);
             var files = options.Tls with { Names = [options.Id, options.PeerAnnounce.Host] };
             tls = TlsStore.Open(files, logger);
@@ -104,6 +109,20 @@ internal static class NodeStartup
             if (tls is not null)
                 await tls.DisposeAsync();
             throw;
+        }
+    }
+
+    /// <summary>Only a new node checks this, because a standby must be able to start without its repository.</summary>
+    private static async Task CheckStandbyAsync(BackupSettings source, CancellationToken stop)
+    {
+        try
+        {
+            await RoleRequests.CheckSourceAsync(source, stop);
+        }
+        catch (RepositoryException failure)
+        {
+            throw new UsageException(
+                $"--standby-of{(source.KeyFile is null ? "" : " with --standby-key-file")}: {failure.Message}");
         }
     }
 

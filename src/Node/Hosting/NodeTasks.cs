@@ -30,6 +30,8 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
     private bool CanServe => node.HasLeaders() && node.Resp.State.Users.IsCurrent && node.Search.HasSearched
         && node.Fence.HasAsked && !node.Core.Backup.IsFencePending && node.ChangedOptions.IsApplied;
 
+    private bool IsPrimary => node.Core.Roles.ClosedBecause is null;
+
     public void Start()
     {
         var stop = _stopping.Token;
@@ -39,7 +41,8 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
         PeerListener = BackgroundLoop.StopNodeOnFailureAsync(node.Transport.Accepting, node.OnFatal, stop);
         _archiving = BackgroundLoop.RestartOnFailureAsync(
             "the start of the continuous backup",
-            () => BackupStart.RunConfiguredAsync(node.AdminSource!, () => CanServe, stop), node.Logger, stop);
+            () => BackupStart.RunConfiguredAsync(node.AdminSource!, () => CanServe && IsPrimary, stop), node.Logger,
+            stop);
         _fencing = BackgroundLoop.RestartOnFailureAsync(
             "the check for lost nodes", () => node.Fence.RunAsync(stop), node.Logger, stop);
         _configuring = Task.WhenAll(

@@ -3,11 +3,13 @@ using System.Numerics;
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Extensions.Logging;
+using ShardStore.Balancer;
 using ShardStore.Balancer.Forecasting;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Control.Consensus;
+using ShardStore.Node.Control.Standby;
 using ShardStore.Node.Interfaces.Server;
 using ShardStore.Node.Network.Transport;
 using ShardStore.Node.Shards.Replication;
@@ -108,6 +110,11 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
         Replicas = options.Replicas,
         SplitsByDefault = SplitsByDefault,
         SeasonMs = options.ForecastSeasonMs,
+        Standby = new StandbySeams
+        {
+            Source = SourceOf(options),
+            DefaultPolicy = () => PolicyDocument.Write(BalancingPolicy.Default with { Mode = options.Balancer }),
+        },
         Self = new NodeRecord(
             identity.Number, options.Id, HexId, options.Announce.Host, options.Announce.Port, options.PeerListen.Port,
             options.AnnounceAdminPort, options.Zone, options.CapacityCores, Draining: false)
@@ -134,6 +141,9 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
         ElectionMs = options.ElectionMs,
         HeartbeatMs = options.HeartbeatMs,
     };
+
+    public static BackupSettings? SourceOf(NodeOptions options) =>
+        options.Standby is var (location, keyFile) ? new(location, RetentionMs: 0, keyFile, StartedMs: 0) : null;
 
     private static bool IsLoopback(string host) => new UriBuilder(Uri.UriSchemeHttp, host).Uri.IsLoopback;
 

@@ -34,6 +34,7 @@ internal sealed class ApiWalkthrough(TestCluster cluster, ApiRecorder api)
         await KeysAsync();
         await AccessAsync();
         await RecoveryAsync();
+        await StandbyAsync();
         await api.CallAsync<CutView>(Post, "cuts/4711?stage=hold");
         // A successful backup needs a real shard store; BackupOverHttpTests covers this route.
         api.Calls.Add(new ApiCall("GET", "/api/v1/shards/1/backup", 200) { ContentType = "application/octet-stream" });
@@ -60,6 +61,22 @@ internal sealed class ApiWalkthrough(TestCluster cluster, ApiRecorder api)
             Get, "recovery", body: null,
             plan with { IncompleteTransactions = [incomplete], IsTransactionListPartial = false });
         api.Declare(Post, "recovery", new RecoveryRequest(plan.Lost), plan);
+    }
+
+    private async Task StandbyAsync()
+    {
+        var standby = new StandbyView("standby", cluster.WallMs)
+        {
+            Location = "/backup/continuous",
+            ArchivedUnixMs = cluster.WallMs - 3_000,
+            ReplayedUnixMs = cluster.WallMs - 3_000,
+            LagSeconds = 3,
+        };
+        await api.GetAsync<StandbyView>("standby");
+        await api.CallAsync<StandbyView>(Post, "standby/resume", new ResumeRequest());
+        api.Declare(Post, "standby/demote", body: null, new StandbyView("demoting", cluster.WallMs));
+        api.Declare(Post, "standby/promote", new PromotionRequest(), standby with { Role = "promoting" });
+        api.Declare(Post, "standby/reseed", new ReseedRequest(standby.Location), standby);
     }
 
     private async Task ScalingAsync()

@@ -46,6 +46,8 @@ public sealed class MetricsPageTests
         cluster.Foresee(1, outlook => outlook with { BreachMsP50 = cluster.WallMs + 60_000 });
         cluster.Apply(new RecordEvent(EventKinds.Overload, "overloads; since 2026-09-20 08:00:00Z: 1 avoided, "
             + "0 came as forecast, 0 came unforeseen, 0 forecast in vain"));
+        var standby = new StandbyRecord(new("/primary", 0, null, cluster.WallMs));
+        cluster.Apply(new SetRole(0, new RoleRecord(ClusterRole.Standby) { Standby = standby }));
         var source = cluster.SourceOf(1);
         source.BackupProgress = new(new("/backup", 60_000, null, cluster.WallMs), [], new Dictionary<int, ulong>());
         await using var bench = await AdminBench.StartAsync(source);

@@ -222,6 +222,7 @@ internal sealed class TestCluster : IClock
                 ReplicaCount = State.ReplicaCount,
                 InitialNodes = Nodes,
                 Removed = State.Removed,
+                Role = RoleRecord.Of(State.Cluster),
                 Scaling = State.Cluster.Scaling ?? ScalingRecord.Empty,
                 Level = State.Level,
                 FinalizedLevel = State.FinalizedLevel,

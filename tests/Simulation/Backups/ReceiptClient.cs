@@ -22,6 +22,8 @@ internal sealed class ReceiptClient(SimulatedCluster cluster)
 {
     private int _run;
 
+    public string Prefix { get; init; } = "receipt";
+
     public List<Receipt> Receipts { get; } = [];
 
     public void Start(long pauseMicrosMax) => Write(++_run, pauseMicrosMax);
@@ -36,7 +38,7 @@ internal sealed class ReceiptClient(SimulatedCluster cluster)
         world.Events.After(world.Between(1_000, pauseMicrosMax), () => Write(run, pauseMicrosMax));
         if (cluster.Node(cluster.RandomNode()) is not { IsServing: true } node)
             return;
-        var name = $"receipt-{Receipts.Count}";
+        var name = $"{Prefix}-{Receipts.Count}";
         var receipt = new Receipt(world.Chance(0.5) ? [name] : [name, $"other-{name}"]);
         Receipts.Add(receipt);
         var connection = new ClientConnection(node, isStandalone: true);

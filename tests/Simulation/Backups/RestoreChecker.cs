@@ -26,6 +26,28 @@ internal sealed class RestoreChecker(SimulatedWorld world, ContentHistory histor
         }
     }
 
+    /// <summary>Returns the stores of one time.</summary>
+    public static IKeyValueStore[] Restore(SimulatedBucket bucket, long timeMs)
+    {
+        using var repository = bucket.Open(node: null);
+        var catalog = repository.LoadAsync(default).GetAwaiter().GetResult().Catalog;
+        var directory = Directory.CreateTempSubdirectory("shardstore-restore-");
+        try
+        {
+            var rebuild = RebuildAsync(repository, catalog, timeMs, directory.FullName).GetAwaiter().GetResult();
+            return Array.ConvertAll(ShardRecipe.For(catalog, timeMs), recipe =>
+            {
+                var store = rebuild.Stores.Open(rebuild.PathOf(recipe.Id), out var state);
+                rebuild.CommitDecided(store, state!);
+                return store;
+            });
+        }
+        finally
+        {
+            directory.Delete(recursive: true);
+        }
+    }
+
     private static async Task<ShardRebuild> RebuildAsync(
         Repository repository, ArchiveCatalog catalog, long timeMs, string directory)
     {

@@ -22,18 +22,21 @@ internal sealed class SimulatedBucket(SimulatedWorld world)
     public double FailureShare { get; set; }
 
     /// <summary>Without a node, every request succeeds at once.</summary>
-    public Repository Open(SimulatedNode? node) => new(Location, new Client(this, node), new ObjectCodec(key: null))
-    {
-        NewSuffix = () => $"{world.Random.NextInt64():x16}",
-    };
+    public Repository Open(SimulatedNode? node, Func<bool>? isCutOff = null) =>
+        new(Location, new Client(this, new(node, isCutOff)), new ObjectCodec(key: null))
+        {
+            NewSuffix = () => $"{world.Random.NextInt64():x16}",
+        };
 
     public SimulatedBucket Copy() => new(world) { _objects = _objects };
 
-    private Task<T> Send<T>(SimulatedNode? node, Func<T> request, CancellationToken stop)
+    private Task<T> Send<T>(Sender sender, Func<T> request, CancellationToken stop)
     {
+        var node = sender.Node;
         if (node is null || stop.IsCancellationRequested)
             return node is null ? Task.FromResult(request()) : Task.FromCanceled<T>(stop);
         var (isRefused, isUnanswered) = (world.Chance(FailureShare), world.Chance(FailureShare));
+        isRefused |= sender.IsCutOff?.Invoke() == true;
         var (arrivalMicros, replyMicros) = (world.Between(100, DelayMicrosMax), world.Between(100, DelayMicrosMax));
         var reply = new TaskCompletionSource<T>();
         T value = default!;
@@ -71,7 +74,9 @@ internal sealed class SimulatedBucket(SimulatedWorld world)
         return true;
     }
 
-    private sealed class Client(SimulatedBucket bucket, SimulatedNode? node) : IObjectStore
+    private sealed record Sender(SimulatedNode? Node, Func<bool>? IsCutOff);
+
+    private sealed class Client(SimulatedBucket bucket, Sender node) : IObjectStore
     {
         public Task<byte[]?> ReadAsync(string name, CancellationToken stop) =>
             bucket.Send(node, () => bucket._objects.GetValueOrDefault(name)?.ToArray(), stop);

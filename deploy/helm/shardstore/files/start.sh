@@ -65,4 +65,10 @@ if [ -n "$BACKUP_TO" ]; then
     export SHARDSTORE_BACKUP_KEY_FILE="$secrets/backup.key"
   fi
 fi
+if [ -n "${STANDBY_OF:-}" ]; then
+  export SHARDSTORE_STANDBY_OF="$STANDBY_OF"
+  if [ "$STANDBY_ENCRYPTED" = true ]; then
+    export SHARDSTORE_STANDBY_KEY_FILE="$secrets/backup.key"
+  fi
+fi
 exec dotnet /app/shardstore.dll node

@@ -93,6 +93,10 @@ spec:
             - {name: BACKUP_TO, value: {{ quote .Values.backup.to }}}
             - {name: BACKUP_RETENTION, value: {{ quote .Values.backup.retention }}}
             - {name: BACKUP_KEY_SECRET, value: {{ quote .Values.backup.keySecret }}}
+            {{- if .Values.standby.of }}
+            - {name: STANDBY_OF, value: {{ quote .Values.standby.of }}}
+            - {name: STANDBY_ENCRYPTED, value: {{ quote .Values.standby.encrypted }}}
+            {{- end }}
             {{- if $usesApi }}
             - {name: SHARDSTORE_KUBERNETES_ACCOUNT_DIR, value: /var/run/secrets/kubernetes.io/serviceaccount}
             {{- end }}

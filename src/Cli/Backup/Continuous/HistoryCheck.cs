@@ -63,7 +63,7 @@ internal sealed class HistoryCheck(Repository repository, ArchiveCatalog catalog
     {
         var shards = catalog.Shards.ToDictionary(shard => (shard.Timeline, shard.Range.Id));
         var indexes = new Dictionary<(int Timeline, int Id), ulong>();
-        var manifests = LogDownload.ManifestsAsync(repository, catalog.FirstManifest, catalog.Sequence, stop);
+        var manifests = repository.ReadManifestsAsync(catalog.FirstManifest, catalog.Sequence, stop);
         await foreach (var batch in manifests)
         {
             foreach (var manifest in batch)

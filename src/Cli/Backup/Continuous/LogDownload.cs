@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using ShardStore.Node.Control.Archive;
 
 namespace ShardStore.Cli.Backup.Continuous;
@@ -7,28 +6,12 @@ namespace ShardStore.Cli.Backup.Continuous;
 /// into one local file per shard, in which each follows its length.</summary>
 internal sealed class LogDownload(Repository repository, string directory, WorkProgress progress)
 {
-    private const int ManifestsAtOnce = 32;
     private const int SegmentsAtOnce = 8;
 
     /// <summary>The last entry that each shard has.</summary>
     private readonly Dictionary<int, ulong> _indexes = [];
 
     public long Bytes { get; private set; }
-
-    public static async IAsyncEnumerable<ArchiveManifest[]> ManifestsAsync(
-        Repository repository, long first, long last, [EnumeratorCancellation] CancellationToken stop)
-    {
-        while (first <= last)
-        {
-            var reads = Enumerable.Range(0, (int)Math.Min(ManifestsAtOnce, last - first + 1))
-                .Select(offset => repository.ReadManifestAsync(first + offset, stop)).ToArray();
-            await ((Task)Task.WhenAll(reads)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            // A corrupt manifest counts only if the caller continues that far.
-            var intact = await Task.WhenAll(reads.TakeWhile((read, at) => at == 0 || read.IsCompletedSuccessfully));
-            first += intact.Length;
-            yield return intact;
-        }
-    }
 
     public async Task RunAsync(ArchiveCatalog catalog, ShardRecipe[] recipes, CancellationToken stop)
     {
@@ -39,7 +22,7 @@ internal sealed class LogDownload(Repository repository, string directory, WorkP
             _indexes[recipe.Id] = recipe.Base.Index;
         var (planned, first) = (_indexes.ToDictionary(), open.Values.Min(each => each.Base.FirstManifest!.Value));
         progress.Begin("downloading the log", totalBytes: 0);
-        await foreach (var manifests in ManifestsAsync(repository, first, catalog.Sequence, stop))
+        await foreach (var manifests in repository.ReadManifestsAsync(first, catalog.Sequence, stop))
         {
             var needed = manifests.Where(manifest => manifest.Timeline == recipes[0].Shard.Timeline)
                 .SelectMany(manifest => Needed(manifest, open, planned));

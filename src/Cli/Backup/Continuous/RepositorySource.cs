@@ -80,7 +80,7 @@ internal sealed class RepositorySource(
         progress.Begin("checking the objects", totalBytes: 0);
         await ReadAsync(catalog.BaseObjects());
         var first = catalog.FirstManifest;
-        await foreach (var manifests in LogDownload.ManifestsAsync(repository, first, catalog.Sequence, stop))
+        await foreach (var manifests in repository.ReadManifestsAsync(first, catalog.Sequence, stop))
         {
             await ReadAsync(manifests.SelectMany(manifest => manifest.Segments)
                 .Where(segment => segment.Sequence >= first).SelectMany(segment => segment.Blob.Names()));

@@ -62,6 +62,7 @@ internal static class EventText
         UpgradeFinalized => $"Finalized the upgrade to release {data.Release}",
         BackupStarted => $"Started a continuous backup to {data.Detail}",
         BackupStopped => "Stopped the continuous backup",
+        RoleChanged => $"Changed the role of the cluster to {data.Detail}",
         NodeLost => $"{data.Node} was declared lost and removed with its replicas",
         ScalingRecommended => $"The cluster has {data.PreviousCount} nodes and needs {data.Count}: {data.Detail}",
         ScaleOutStarted => $"Scaling out from {data.PreviousCount} to {data.Count} nodes: {data.Detail}",

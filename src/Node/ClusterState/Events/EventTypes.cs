@@ -47,6 +47,7 @@ public static class EventTypes
     public const string UpgradeFinalized = "upgradeFinalized";
     public const string BackupStarted = "backupStarted";
     public const string BackupStopped = "backupStopped";
+    public const string RoleChanged = "roleChanged";
     public const string NodeLost = "nodeLost";
     public const string ScalingRecommended = "scalingRecommended";
     public const string ScaleOutStarted = "scaleOutStarted";
@@ -87,7 +88,7 @@ public static class EventTypes
         MaintenanceStarted or MaintenanceEnded => EventKinds.Maintenance,
         NodeRestarted => EventKinds.Restart,
         UpgradeFinalized => EventKinds.Upgrade,
-        BackupStarted or BackupStopped => EventKinds.Backup,
+        BackupStarted or BackupStopped or RoleChanged => EventKinds.Backup,
         NodeLost => EventKinds.Recovery,
         ScalingRecommended or ScaleOutStarted or ScaleInStarted or ScalingDone or ScalingCanceled or ScalingFailed =>
             EventKinds.Scaling,

@@ -69,4 +69,8 @@ public sealed record ClusterRecord(
     /// <summary>Null until the first change stream is created.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public Engine.ChangeCatalog? Changes { get; init; }
+
+    /// <summary>Null for a cluster that has always been a primary.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public RoleRecord? Role { get; init; }
 }

@@ -53,6 +53,9 @@ namespace ShardStore.Node.ClusterState.Metadata;
 [JsonDerivedType(typeof(SetScaling), "scaling")]
 [JsonDerivedType(typeof(CreateChangeStream), "create-changes")]
 [JsonDerivedType(typeof(DeleteChangeStream), "delete-changes")]
+[JsonDerivedType(typeof(SetRole), "role")]
+[JsonDerivedType(typeof(ReseedCluster), "role-reseed")]
+[JsonDerivedType(typeof(CompletePromotion), "role-promote")]
 public abstract record MetaCommand
 {
     /// <summary>A node exits when it applies a command that it does not know, so a command is proposed only if the

@@ -20,6 +20,10 @@ public sealed record ShardRecord(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long SpreadSinceMs { get; init; }
 
+    /// <summary>Is set if the founders do not start empty, but from the stores of a promoted standby.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ShardSeed? Seed { get; init; }
+
     public Engine.ShardRange Range() => new(Id, FirstSlot, LastSlot);
 }
 

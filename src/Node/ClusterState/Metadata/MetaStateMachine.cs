@@ -115,6 +115,7 @@ public sealed class MetaStateMachine : IGroupMachine
             FinalizeUpgrade upgrade => UpgradeLedger.Finalize(Change, upgrade),
             RecoverCluster recover => RecoveryLedger.Apply(Change, recover),
             SetBackup backup => Set(backup),
+            RoleChange role => RoleLedger.Apply(Change, role),
             CreateChangeStream create => ChangeStreamLedger.Create(Change, create),
             DeleteChangeStream delete => ChangeStreamLedger.Delete(Change, delete),
             SetScaling scaling => ScalingLedger.Apply(Change, scaling),
@@ -147,7 +148,8 @@ public sealed class MetaStateMachine : IGroupMachine
         foreach (var shard in BootstrapLayout.Shards(found))
             State.Set(Store, _index, shard);
         var cluster = new EventCluster(found.ClusterId, found.NodeCount, found.Shards);
-        return Change.Record(new EventFields(EventTypes.ClusterBootstrapped) { Cluster = cluster });
+        var result = Change.Record(new EventFields(EventTypes.ClusterBootstrapped) { Cluster = cluster });
+        return found is BootstrapAtLevel { StandbyOf: { } source } ? RoleLedger.Reseed(Change, source) : result;
     }
 
     private MetaResult Report(ReportLeaders reported)
@@ -216,6 +218,8 @@ public sealed class MetaStateMachine : IGroupMachine
 
     private MetaResult Set(SetBackup backup)
     {
+        if (RoleRecord.Of(State.Cluster).Role != ClusterRole.Primary)
+            return MetaResult.Refused("only a primary can change its continuous backup; see `ctl standby status`");
         Set(State.Cluster! with { Backup = backup.Settings });
         var type = backup.Settings is null ? EventTypes.BackupStopped : EventTypes.BackupStarted;
         return Change.Record(new EventFields(type) { Detail = backup.Settings?.Location });

@@ -56,6 +56,8 @@ public sealed record MetaView
     public ImmutableSortedDictionary<int, NodeRecord> Removed { get; init; } =
         ImmutableSortedDictionary<int, NodeRecord>.Empty;
 
+    public RoleRecord Role { get; init; } = RoleRecord.Initial;
+
     public ScalingRecord Scaling { get; init; } = ScalingRecord.Empty;
 
     public Engine.ChangeCatalog Changes { get; init; } = Engine.ChangeCatalog.Empty;

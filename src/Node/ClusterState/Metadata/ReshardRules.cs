@@ -14,6 +14,8 @@ public static class ReshardRules
     {
         if (state.Level < CommandLevel.Release12)
             return "splits and merges are possible once all initial nodes have joined";
+        if (RoleRecord.Of(state.Cluster).Role != ClusterRole.Primary)
+            return "only a primary can split or merge its shards; see `ctl standby status`";
         if (state.Reshards.Active is { } active)
             return $"{Name(active)} is still in progress, and only one split or merge runs at a time";
         if (start.Shards.Length != (start.Kind == ReshardKind.Split ? 1 : 2))

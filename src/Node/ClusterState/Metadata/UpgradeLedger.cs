@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Events;
 
@@ -10,7 +11,12 @@ public sealed record FinalizeUpgrade(int Level, IReadOnlyList<int> Members) : Me
 /// <summary>Creates a cluster that starts at <paramref name="Level"/>. This is a command of its own because an older
 /// release would ignore a new field of <see cref="FoundCluster"/>, and must stop instead.</summary>
 public sealed record BootstrapAtLevel(string ClusterId, int NodeCount, int Shards, int Replicas, int Level)
-    : FoundCluster(ClusterId, NodeCount, Shards, Replicas);
+    : FoundCluster(ClusterId, NodeCount, Shards, Replicas)
+{
+    /// <summary>Is set if the cluster starts as a standby of this repository.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public BackupSettings? StandbyOf { get; init; }
+}
 
 /// <summary>Applies <see cref="FinalizeUpgrade"/>.</summary>
 internal static class UpgradeLedger

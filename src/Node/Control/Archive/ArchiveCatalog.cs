@@ -1,5 +1,7 @@
 using System.Globalization;
+using System.Text.Json.Serialization;
 using ShardStore.Engine;
+using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Network.Clocks;
 using ShardStore.Node.Shards.Routing;
 
@@ -25,6 +27,22 @@ internal sealed record ArchiveCatalog(string ClusterId)
     public ArchivedShard[] Shards { get; init; } = [];
 
     public MetadataVersion[] Metadata { get; init; } = [];
+
+    /// <summary>The highest <see cref="ArchiveManifest.Level"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Level { get; init; }
+
+    /// <summary>The newest time that was restorable before the cluster reached that level.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long BeforeLevelMs { get; init; }
+
+    /// <inheritdoc cref="ArchiveManifest.Demotion"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Demotion? Demotion { get; init; }
+
+    /// <inheritdoc cref="ArchiveManifest.PromotedBy"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? PromotedBy { get; init; }
 
     /// <summary>No restore needs an earlier manifest, or a log segment with a lower number.</summary>
     public long FirstManifest =>
@@ -72,12 +90,19 @@ internal sealed record ArchiveCatalog(string ClusterId)
             Sequence = Sequence + 1,
             Timeline = manifest.Timeline,
             Writer = manifest.Writer,
+            Level = Math.Max(Level, manifest.Level),
+            BeforeLevelMs = manifest.Level > Level ? NewestMs() : BeforeLevelMs,
+            Demotion = manifest.Demotion?.Follows(Demotion) == true ? manifest.Demotion : Demotion,
+            PromotedBy = manifest.PromotedBy,
             Versions = Versions.Join(manifest.Versions),
             Shards = [.. earlier, .. shards.Values.OrderBy(shard => shard.Range.Id)],
             Metadata = manifest.Metadata is { } version ? [.. Metadata, version] : Metadata,
         };
         return manifest.OldestMs is { } oldestMs ? next.Since(oldestMs) : next;
     }
+
+    /// <summary>The newest time that can be restored, or 0.</summary>
+    public long NewestMs() => Windows() is [.., var last] ? last.ToUnixMs : 0;
 
     /// <summary>The periods that can be restored, oldest first.</summary>
     public RestoreWindow[] Windows()

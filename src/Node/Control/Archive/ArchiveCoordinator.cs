@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
+using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Archive.Objects;
 using ShardStore.Node.Coordination.Cluster;
@@ -48,6 +49,9 @@ internal sealed partial class ArchiveCoordinator(
 
     /// <summary>The cluster's data does not continue the repository's, so nothing more is uploaded.</summary>
     public bool HasDiverged => _divergence is not null;
+
+    /// <summary>A standby has been promoted from the repository.</summary>
+    public bool IsSuperseded { get; private set; }
 
     public int Timeline => cluster.Recoveries;
 
@@ -119,6 +123,8 @@ internal sealed partial class ArchiveCoordinator(
         var (catalog, failure) = await repository.LoadAsync(stop);
         if (failure is not null)
             throw failure;
+        if (IsSuperseded = catalog.PromotedBy is not null)
+            throw repository.Superseded();
         return catalog.Timeline <= Timeline ? catalog : throw new RepositoryException(
             $"{repository.Location} is in use by the survivors of a recovery that declared this node lost");
     }
@@ -203,6 +209,8 @@ internal sealed partial class ArchiveCoordinator(
         var notes = new RepositoryNotes(
             _settings.RetentionMs, [.. state.Removed.Values.Where(node => node.IsLost).Select(node => node.DiskId)]);
         var problem = results.Select(result => result.Problem).FirstOrDefault(text => text is not null);
+        var level = Features.Standbys.IsEnabledAt(state.FinalizedLevel) ? state.FinalizedLevel : 0;
+        var demotion = RoleRecord.Of(state.Cluster).Demotion is { QuietMs: > 0 } last ? last : null;
         Run(ArchiveStage.Recording, AppendAsync, appended =>
         {
             var (manifest, next) = appended;
@@ -221,6 +229,8 @@ internal sealed partial class ArchiveCoordinator(
             var manifest = _planner!.Conclude(catalog, survey, results) with
             {
                 Writer = calls.Process,
+                Level = level,
+                Demotion = demotion?.Follows(catalog.Demotion) == true ? demotion : null,
                 Metadata = metadata is null ? null : await SaveAsync(metadata, revision, repository, stop),
                 OldestMs = mayDelete ? ArchiveRetention.DueOldestMs(catalog, _settings, survey.TimeMs) : null,
             };

@@ -27,6 +27,19 @@ internal sealed record ArchiveManifest(int Timeline, VersionBound Versions)
 
     /// <summary>If this is set, earlier times are no longer restorable.</summary>
     public long? OldestMs { get; init; }
+
+    /// <summary>The command level of the cluster. It is 0 up to the level of release 1.5.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Level { get; init; }
+
+    /// <summary>Is set if the cluster has been demoted, or if that has been undone.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Demotion? Demotion { get; init; }
+
+    /// <summary>The standby that has taken the cluster's place. It writes this manifest, which is the last one, and
+    /// whose timeline keeps every release from continuing.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? PromotedBy { get; init; }
 }
 
 /// <summary>Log entries of several shards. <paramref name="Sequence"/> is the number in the blob's name.</summary>
@@ -67,6 +80,14 @@ internal sealed record ArchivedMetadata(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<ChangeDefinition>? ChangeStreams { get; init; }
 
+    /// <inheritdoc cref="ChangeCatalog.Retired"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<ChangeDefinition>? RetiredStreams { get; init; }
+
+    /// <inheritdoc cref="ChangeCatalog.Version"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long StreamsVersion { get; init; }
+
     public static string RevisionOf(MetaState state) => string.Join(
         '.', state.Cluster!.Recoveries, state.Users?.Version, state.Policy?.Version, state.Scripts.Version,
         state.Cluster.ParametersVersion) + (CatalogOf(state) is { } catalog ? $".{catalog.Version}" : "");
@@ -77,6 +98,8 @@ internal sealed record ArchivedMetadata(
         state.Cluster!.Parameters?.ToDictionary() ?? [])
     {
         ChangeStreams = CatalogOf(state)?.Definitions,
+        RetiredStreams = CatalogOf(state)?.Retired,
+        StreamsVersion = CatalogOf(state)?.Version ?? 0,
     };
 
     private static ChangeCatalog? CatalogOf(MetaState state) =>

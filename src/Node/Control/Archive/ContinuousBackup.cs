@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Microsoft.Extensions.Logging;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Archive.Objects;
@@ -15,6 +16,10 @@ public sealed record ArchiveProgress(
 
     /// <inheritdoc cref="ArchiveCoordinator.HasDiverged"/>
     public bool HasDiverged { get; init; }
+
+    /// <inheritdoc cref="ArchiveCatalog.Demotion"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Demotion? Demotion { get; init; }
 
     public bool IsBehind(long nowMs) => HasDiverged || AgeMs(nowMs) > ContinuousBackup.AgeMsMax;
 
@@ -37,13 +42,14 @@ public sealed partial class ContinuousBackup
     private readonly ArchiveUploader[] _uploaders;
     private readonly RepositoryFence _fence;
     private ArchiveCoordinator? _coordinator;
+    private BackupSettings? _superseded;
     private volatile ArchiveProgress? _progress;
 
     internal ContinuousBackup(ReplicaHosts hosts, MetadataAccess access, BackupSeams seams, string diskId)
     {
         (_access, _seams, _calls) = (access, seams, new ArchiveCalls(access));
         _uploaders = [.. Enum.GetValues<UploadKind>().Select(_ => new ArchiveUploader(hosts, seams))];
-        _fence = new RepositoryFence(access.Host, seams, diskId);
+        _fence = new RepositoryFence(access.Host, seams, diskId) { OnSuperseded = Supersede };
         access.Questions.Serve(ArchiveCalls.Survey, (_, done) => hosts.Collect(Report, reports => done(reports)));
         access.Questions.Serve(ArchiveCalls.Upload, (order, done) => _uploaders[(int)order.Kind].Poll(order, done));
         access.Questions.Serve(ArchiveCalls.Announce, progress => TryAdopt(progress));
@@ -53,6 +59,13 @@ public sealed partial class ContinuousBackup
 
     /// <summary>Null while there is no continuous backup.</summary>
     public ArchiveProgress? Progress => _progress;
+
+    /// <summary>A standby has been promoted from the repository of the running backup. Only for the first loop.
+    /// </summary>
+    internal bool IsSuperseded => _superseded is { } settings && settings == _progress?.Settings;
+
+    /// <summary>On the first loop, when <see cref="IsSuperseded"/> may have become true.</summary>
+    internal event Action? Superseded;
 
     /// <summary>Null unless this node runs the rounds.</summary>
     internal ArchiveStage? Stage => _coordinator?.Stage;
@@ -116,6 +129,8 @@ public sealed partial class ContinuousBackup
         if (_progress is not { } known || known.Settings != settings)
             return;
         var (catalog, hasDiverged, timeline) = (_coordinator!.Catalog, _coordinator.HasDiverged, _coordinator.Timeline);
+        if (_coordinator.IsSuperseded)
+            Supersede(settings);
         if (problem is not null && (known.Problem is null || hasDiverged != known.HasDiverged))
             LogProblem(_seams.Logger, problem);
         _access.Host.Archive.SetUploaded(
@@ -128,9 +143,16 @@ public sealed partial class ContinuousBackup
                     ?? known.Indexes,
                 Problem = problem,
                 HasDiverged = hasDiverged,
+                Demotion = catalog?.Demotion,
             },
             progress => _access.Questions.Gather(_calls.Nodes, ArchiveCalls.Announce, progress, _ => { }),
             failure => LogProblem(_seams.Logger, failure.Message));
+    }
+
+    private void Supersede(BackupSettings settings)
+    {
+        _superseded = settings;
+        Superseded?.Invoke();
     }
 
     private void FollowSettings()

@@ -1,6 +1,8 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using ShardStore.Node.Control.Archive.Objects;
 
@@ -24,6 +26,8 @@ internal sealed class Repository(string location, IObjectStore objects, ObjectCo
 
     /// <summary>A reader has to apply at most this many manifests to the stored catalog.</summary>
     private const int ManifestsPerCatalog = 64;
+
+    private const int ManifestsAtOnce = 32;
 
     private string? _clusterId;
 
@@ -71,6 +75,8 @@ internal sealed class Repository(string location, IObjectStore objects, ObjectCo
             await TryCreateAsync(HeadName, HeadOf(catalog, null), ArchiveJson.Default.RepositoryHead, stop);
         }
         await CheckAsync(clusterId, stop);
+        if ((await TryReadHeadAsync(stop))?.PromotedBy is not null)
+            throw Superseded();
     }
 
     /// <summary>Proves that this process sees the cluster's repository, and has its key.</summary>
@@ -91,9 +97,13 @@ internal sealed class Repository(string location, IObjectStore objects, ObjectCo
 
     /// <summary>If the newest manifests cannot be read, returns the catalog before them together with the
     /// reason.</summary>
-    public async Task<(ArchiveCatalog Catalog, RepositoryException? Failure)> LoadAsync(CancellationToken stop)
+    public async Task<(ArchiveCatalog Catalog, RepositoryException? Failure)> LoadAsync(CancellationToken stop) =>
+        await FollowAsync(await ReadAsync(CatalogName, ArchiveJson.Default.ArchiveCatalog, stop), stop);
+
+    /// <summary>Like <see cref="LoadAsync"/>, but reads only the manifests that follow a known catalog.</summary>
+    public async Task<(ArchiveCatalog Catalog, RepositoryException? Failure)> FollowAsync(
+        ArchiveCatalog catalog, CancellationToken stop)
     {
-        var catalog = await ReadAsync(CatalogName, ArchiveJson.Default.ArchiveCatalog, stop);
         _clusterId = catalog.ClusterId;
         try
         {
@@ -115,6 +125,22 @@ internal sealed class Repository(string location, IObjectStore objects, ObjectCo
     public async Task<ArchiveManifest> ReadManifestAsync(long sequence, CancellationToken stop) =>
         await TryReadManifestAsync(sequence, stop) ?? throw Problem(NameOf(Manifests, sequence), "is missing");
 
+    /// <summary>Reads a range of manifests, several at a time.</summary>
+    public async IAsyncEnumerable<ArchiveManifest[]> ReadManifestsAsync(
+        long first, long last, [EnumeratorCancellation] CancellationToken stop)
+    {
+        while (first <= last)
+        {
+            var reads = Enumerable.Range(0, (int)Math.Min(ManifestsAtOnce, last - first + 1))
+                .Select(offset => ReadManifestAsync(first + offset, stop)).ToArray();
+            await ((Task)Task.WhenAll(reads)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            // A corrupt manifest counts only if the caller continues that far.
+            var intact = await Task.WhenAll(reads.TakeWhile((read, at) => at == 0 || read.IsCompletedSuccessfully));
+            first += intact.Length;
+            yield return intact;
+        }
+    }
+
     /// <summary>Returns the new catalog, or null if the repository already has a manifest with that number.</summary>
     public async Task<ArchiveCatalog?> TryAppendAsync(
         ArchiveCatalog catalog, ArchiveManifest manifest, RepositoryNotes? notes, CancellationToken stop)
@@ -126,9 +152,16 @@ internal sealed class Repository(string location, IObjectStore objects, ObjectCo
             return null;
         if (next.Sequence % ManifestsPerCatalog == 0 || manifest.OldestMs is not null)
             await WriteAsync(CatalogName, JsonSerializer.SerializeToUtf8Bytes(next, json.ArchiveCatalog), stop);
-        await objects.ReplaceAsync(HeadName, Encode(HeadName, HeadOf(next, notes), json.RepositoryHead), stop);
+        await WriteHeadAsync(next, notes, stop);
         return next;
     }
+
+    public Task WriteHeadAsync(ArchiveCatalog catalog, RepositoryNotes? notes, CancellationToken stop) =>
+        objects.ReplaceAsync(
+            HeadName, Encode(HeadName, HeadOf(catalog, notes), ArchiveJson.Default.RepositoryHead), stop);
+
+    public RepositoryException Superseded() =>
+        new($"{location} accepts no more backups, because a standby has been promoted from it; use a new repository");
 
     public async Task<T> ReadAsync<T>(string name, JsonTypeInfo<T> type, CancellationToken stop) =>
         Parse(name, await ReadAsync(name, stop), type);
@@ -150,7 +183,7 @@ internal sealed class Repository(string location, IObjectStore objects, ObjectCo
     public void Dispose() => objects.Dispose();
 
     private static RepositoryHead HeadOf(ArchiveCatalog catalog, RepositoryNotes? notes) =>
-        new(catalog.ClusterId, catalog.Sequence, notes);
+        new(catalog.ClusterId, catalog.Sequence, notes) { PromotedBy = catalog.PromotedBy };
 
     private Task<bool> TryCreateAsync<T>(string name, T value, JsonTypeInfo<T> type, CancellationToken stop) =>
         objects.TryCreateAsync(name, Encode(name, value, type), stop);
@@ -205,7 +238,12 @@ internal sealed class Repository(string location, IObjectStore objects, ObjectCo
 }
 
 /// <summary>Release 1.3.0 writes no notes.</summary>
-internal sealed record RepositoryHead(string ClusterId, long Sequence, RepositoryNotes? Notes);
+internal sealed record RepositoryHead(string ClusterId, long Sequence, RepositoryNotes? Notes)
+{
+    /// <inheritdoc cref="ArchiveManifest.PromotedBy"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? PromotedBy { get; init; }
+}
 
 /// <summary>What must outlive the settings in the cluster's metadata.</summary>
 /// <param name="RetentionMs">Applies again when a stopped backup is resumed.</param>

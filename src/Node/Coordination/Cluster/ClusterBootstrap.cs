@@ -39,6 +39,9 @@ public sealed class ClusterBootstrap(
     /// recorded only once all nodes have registered, so the command must have the same id after a restart.</summary>
     public bool SplitsByDefault { get; init; }
 
+    /// <inheritdoc cref="BootstrapAtLevel.StandbyOf"/>
+    public BackupSettings? StandbyOf { get; init; }
+
     /// <summary>False while an initial node may belong to an existing cluster.</summary>
     public Func<bool> MayCreate { get; set; } = () => true;
 
@@ -90,7 +93,7 @@ public sealed class ClusterBootstrap(
         {
             var bootstrap = new BootstrapAtLevel(
                 command.ClusterId, command.NodeCount, command.Shards, command.Replicas, CommandLevel.Current);
-            Propose(bootstrap with { Zones = KnownZones() });
+            Propose(bootstrap with { Zones = KnownZones(), StandbyOf = StandbyOf });
             return;
         }
         _nextMicros = nowMicros + AskMicros;

@@ -62,6 +62,7 @@ public sealed class MetaGroup(
         ReplicaCount = state.ReplicaCount,
         InitialNodes = state.Cluster?.FoundingNodes ?? 0,
         Removed = state.Removed,
+        Role = RoleRecord.Of(state.Cluster),
         Scaling = state.Cluster?.Scaling ?? ScalingRecord.Empty,
         Changes = ChangeStreamLedger.CatalogOf(state.Cluster),
         Level = state.Level,

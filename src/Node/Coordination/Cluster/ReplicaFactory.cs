@@ -27,6 +27,25 @@ public sealed class ReplicaFactory(ReplicaHost host)
         Attach(identity, MachineOf(identity, store, clockMs: 0), start, new Term(0));
     }
 
+    /// <summary>Creates a founder of a promoted shard. Without a store, it waits for a copy from its leader.</summary>
+    internal void Adopt(ShardRecord shard, ReplicaId replica, IKeyValueStore? store)
+    {
+        var seed = shard.Seed!;
+        var configuration = ConfigurationCodec.Encode(BootstrapLayout.FoundingConfiguration(shard));
+        var identity = new ReplicaIdentity((ulong)shard.Id, replica, ReplicaIdentity.SeedGeneration, configuration);
+        var checkpoint = new CheckpointState(seed.BaseIndex, ShardSeed.Term, configuration, seed.ClockMs);
+        var state = new HardState(new Term(ShardSeed.Term), default, new LogIndex(seed.BaseIndex));
+        host.Pump.Batch.SetBase(identity.Group, seed.BaseIndex, ShardSeed.Term);
+        host.Pump.Batch.SetState(identity.Group, identity.ToState(state).Encode());
+        host.Pump.WhenDurable(() =>
+        {
+            var missing = new StorageCorruptException(identity.Directory, 0, "the content that was promoted");
+            var adopted = At(identity, store ?? UnreadableStore.For(missing), checkpoint);
+            var isFirst = store is not null && shard.Founders[0] == replica.Value;
+            AddShard(adopted with { Start = adopted.Start with { CampaignAtOnce = isFirst } });
+        });
+    }
+
     /// <summary>The meta group's replica, new or recovered.</summary>
     /// <param name="founding">Members of a new one.</param>
     /// <param name="initialNodes">A node that started alone knows its peers only from the metadata, so it cannot ask

@@ -1,8 +1,13 @@
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Raft;
+using ShardStore.Storage;
 
 namespace ShardStore.Node.Coordination.Cluster;
+
+/// <summary>Completes the store that a standby has replayed for a shard, and passes it on. Both the call and the
+/// callback are on the shard's loop. The store is null if this node does not have the promoted content.</summary>
+public delegate void SeedSource(ReplicaHost host, ShardRecord shard, Action<IKeyValueStore?> done);
 
 /// <summary>Makes the replicas of one loop what the record says: creates missing ones, deletes retired ones. Acts only
 /// on a record that is at least as new as what this node had seen before it restarted: an old one would bring retired
@@ -32,6 +37,8 @@ public sealed class ReplicaReconciler
         host.GroupAdded += group => _pending |= _unopened.Remove(group.Id);
         host.RemovalDurable += () => _pending = true;
     }
+
+    public required SeedSource TakeSeed { private get; init; }
 
     /// <summary>Called at each tick: cheap when nothing changed. True when it has removed a replica.</summary>
     public bool Tick(long nowMicros)
@@ -94,6 +101,12 @@ public sealed class ReplicaReconciler
     private void Create(ShardRecord shard, ReplicaId replica)
     {
         _created++;
-        _replicas.Create(shard, replica);
+        if (shard.Seed is null || !shard.Founders.Contains(replica.Value))
+        {
+            _replicas.Create(shard, replica);
+            return;
+        }
+        _unopened.Add((ulong)shard.Id);
+        TakeSeed(_host, shard, store => _replicas.Adopt(shard, replica, store));
     }
 }

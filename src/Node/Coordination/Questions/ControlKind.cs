@@ -43,4 +43,6 @@ public enum ControlKind : byte
     RecentSlotRates = 52,
     SubnetRates = 61,
     ReportLinks = 63,
+    ReportStandby = 70,
+    ReportQuiet = 71,
 }

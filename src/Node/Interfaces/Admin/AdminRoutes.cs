@@ -111,12 +111,20 @@ internal sealed class AdminRoutes
         var backup = new ContinuousBackupEndpoints(context);
         var restore = new RestoreEndpoints(context);
         var recovery = new RecoveryEndpoints(context);
+        var standby = new StandbyEndpoints(context);
         return
         [
             View("GET", $"{Api}/backups/continuous", "Get the state of the continuous backup.", backup.GetAsync),
             Operate("PUT", $"{Api}/backups/continuous",
                 "Start the continuous backup. This also requires the role backup.", backup.StartAsync),
             Operate("DELETE", $"{Api}/backups/continuous", "Stop the continuous backup.", backup.StopAsync),
+            View("GET", $"{Api}/standby", "Get the role of the cluster, and the lag of a standby.", standby.GetAsync),
+            Operate("POST", $"{Api}/standby/demote", "Start to demote the primary.", standby.DemoteAsync),
+            Operate("POST", $"{Api}/standby/resume", "Start to undo a demotion.", standby.ResumeAsync),
+            Operate("POST", $"{Api}/standby/promote", "Start to promote the standby.", standby.PromoteAsync),
+            Operate("POST", $"{Api}/standby/reseed",
+                "Delete all keys, and follow a repository. This also requires the role backup and +acl|setuser.",
+                standby.ReseedAsync),
             Backup("GET", $"{Api}/settings", "List the settings that CONFIG SET has stored.", restore.GetSettingsAsync),
             Operate("POST", $"{Api}/settings",
                 "Restore settings. This also requires +config|set.", restore.SetSettingsAsync),

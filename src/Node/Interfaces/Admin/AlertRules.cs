@@ -62,6 +62,8 @@ internal static class AlertRules
             yield return New("stall", Warning, EventText.Of(stall, reading.Names)) with { SinceUnixMs = stall.AtMs };
         foreach (var alert in BackupAlerts.Of(reading).Concat(ChangeStreamViews.Alerts(reading.ChangeStreams)))
             yield return alert;
+        foreach (var alert in StandbyViews.Alerts(reading))
+            yield return alert;
         foreach (var alert in BalancingAlerts.Of(reading, round).Concat(ScalingViews.Alerts(reading, round?.Scaling)))
             yield return alert;
         foreach (var alert in round is null ? [] : TenantViews.Alerts(reading, round))

@@ -77,7 +77,7 @@ internal static class BackupStart
     /// <summary>Returns why the backup that the node's settings ask for does not run, or null.</summary>
     public static string? ProblemOf(IAdminSource source)
     {
-        if (source.Options.Backup is not { } wanted)
+        if (source.Options.Backup is not { } wanted || source.Roles?.ClosedBecause is not null)
             return null;
         var asked = $"the settings of {source.Options.Id} ask for a backup to {wanted.Location}";
         return source.Backup.StartFailure is { } failure ? $"{asked}, but they cannot be applied: {failure}"

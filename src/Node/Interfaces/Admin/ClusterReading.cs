@@ -4,6 +4,7 @@ using ShardStore.Node.ClusterState.Events;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Archive;
 using ShardStore.Node.Control.Balancing;
+using ShardStore.Node.Control.Standby;
 using ShardStore.Node.Shards.Telemetry;
 
 namespace ShardStore.Node.Interfaces.Admin;
@@ -43,6 +44,10 @@ internal sealed class ClusterReading
     public long UnixMs { get; }
 
     public ArchiveProgress? Backup => _source.BackupProgress;
+
+    public ClusterRoles? Roles => _source.Roles;
+
+    public long UptimeMs => NowMs - _source.StartedMs;
 
     /// <inheritdoc cref="BackupStart.ProblemOf"/>
     public string? ConfiguredBackupProblem => BackupStart.ProblemOf(_source);

@@ -5,6 +5,7 @@ using ShardStore.Node.Control.Archive;
 using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Control.Recovery;
 using ShardStore.Node.Control.Scaling;
+using ShardStore.Node.Control.Standby;
 using ShardStore.Node.Coordination.Changes;
 using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Coordination.Questions;
@@ -69,6 +70,8 @@ public interface IAdminSource
     ArchiveProgress? BackupProgress { get; }
 
     MajorityRecovery Recovery { get; }
+
+    ClusterRoles? Roles => null;
 
     /// <summary>As of a few seconds ago. Only the controller knows any.</summary>
     IReadOnlyList<ChangeStreamState> LatestChangeStreams => [];

@@ -48,6 +48,13 @@ internal static class Runbook
             "A node has the setting `backup-to`, but cannot start that backup, or the backup has been stopped.",
             "Fix the problem that the alert names. The node tries again at least once a minute.",
             "To resume a stopped backup, run `ctl backup start --to REPOSITORY`. To end it, remove the setting."),
+        Entry("standbyBehind standbyFailing", "The standby does not keep up with its primary",
+            "The data of the standby is more than a minute old, or a node cannot replay a shard.",
+            "Run `ctl standby status`, and fix the problem that it reports. The standby then catches up by itself.",
+            "If the archived time is old too, run `ctl backup status` on the primary."),
+        Entry("clusterDemoted", "The cluster is no longer the primary",
+            "The cluster rejects requests, because it has been demoted or a standby has been promoted.",
+            "Run `ctl standby status`, which names the next step of the switchover."),
         Entry("changeStreamBlocked", "A change stream cannot be written",
             "Changes wait in their shards, because the stream's key holds another value, its disk is full, or its "
             + "shard is unavailable. A shard whose backlog exceeds the limit replaces it by a `resync` entry.",

@@ -39,7 +39,7 @@ internal sealed class AgentReading(IAdminSource source, OwnOutlook outlook)
     {
         if (reading.Conflict is { IsSuspended: true })
             return "an initial node belongs to an older cluster";
-        if (source.Users.StaleReason is { } reason)
+        if ((source.Roles?.ClosedBecause ?? source.Users.StaleReason) is { } reason)
             return reason;
         if (reading.View.Map.Shards.IsEmpty)
             return "the cluster has not been bootstrapped yet";

@@ -66,6 +66,8 @@ public sealed class ServerState
     public IRequestRouter Router { get; }
     public IClusterView Cluster { get; }
     public UserDirectory Users { get; }
+
+    public ServiceGate Gate { get; init; } = new();
     public ScriptDirectory Scripts => Options.Scripts;
     public CommandCalls Calls { get; } = new();
     public ErrorCounts Errors { get; } = new();
@@ -127,7 +129,13 @@ public sealed class ServerState
     {
         var begins = isSuspended && !_isSuspended;
         _isSuspended = isSuspended;
-        foreach (var connection in begins ? Connections.Open : [])
+        if (begins)
+            CloseConnections();
+    }
+
+    internal void CloseConnections()
+    {
+        foreach (var connection in Connections.Open)
             connection.Session.Kill();
     }
 

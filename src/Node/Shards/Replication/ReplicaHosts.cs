@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ShardStore.Node.Shards.Requests;
 using ShardStore.Node.Shards.Tenants;
 
 namespace ShardStore.Node.Shards.Replication;
@@ -20,7 +21,7 @@ public sealed class ReplicaHosts
             options with { Loop = loop, Loops = seams.Count, Seed = options.Seed + ((ulong)loop * SeedStride) },
             own, checkpoints, replay) { Archive = archive, Tenants = Tenants, Spread = Spread, Unopened = Unopened })];
         foreach (var host in All)
-            host.Siblings = All;
+            (host.Siblings, host.Admission.Gate) = (All, Gate);
     }
 
     public ImmutableArray<ReplicaHost> All { get; }
@@ -28,6 +29,8 @@ public sealed class ReplicaHosts
     public LoopSpread Spread { get; }
 
     public UnopenedReplicas Unopened { get; }
+
+    public ServiceGate Gate { get; } = new();
 
     public TenantRegistry Tenants { get; } = new();
 

@@ -7,9 +7,17 @@ namespace ShardStore.Node.Shards.Replication;
 public sealed record ReplicaIdentity(
     ulong Group, ReplicaId Replica, uint Generation, ReadOnlyMemory<byte> FoundingConfiguration)
 {
+    /// <summary>The store that a standby has replayed before the replica existed.</summary>
+    public const uint SeedGeneration = uint.MaxValue;
+
+    public const string SeedPrefix = "standby-";
+
     public string Directory => DirectoryOf(Generation);
 
-    public string DirectoryOf(uint generation) => $"{DirectoryPrefix}{generation}";
+    public string DirectoryOf(uint generation) =>
+        generation == SeedGeneration ? SeedDirectoryOf((int)Group) : $"{DirectoryPrefix}{generation}";
+
+    public static string SeedDirectoryOf(int shard) => $"{SeedPrefix}{shard}";
 
     /// <summary>Whether a directory is that of any generation of this replica.</summary>
     public bool Owns(string directory) => directory.StartsWith(DirectoryPrefix, StringComparison.Ordinal)

@@ -27,6 +27,8 @@ public sealed class WriteAdmission(IDiskSpace space, MemoryLimit memory, IClock 
     /// <summary>Whether CLIENT PAUSE keeps this node from deleting keys on its own.</summary>
     public Func<bool> IsPaused { get; set; } = static () => false;
 
+    public ServiceGate Gate { get; set; } = new();
+
     public DatabaseQuotas Quotas { get; set; } = DatabaseQuotas.None;
 
     /// <summary>The limits of the node with the least memory, which must be able to apply every write.</summary>
@@ -51,6 +53,8 @@ public sealed class WriteAdmission(IDiskSpace space, MemoryLimit memory, IClock 
     /// <summary>Null when the write may be proposed by <paramref name="group"/>, which leads here.</summary>
     public string? RefusalOf(ClientRequest request, ReplicaGroup group)
     {
+        if (Gate.RefusalOf(request) is { } closed)
+            return closed;
         var isOutOfMemory = IsOutOfMemory(request) && !GrowsOnlyChangeStream(request, group);
         if ((isOutOfMemory ? MemoryLimit.Refusal : DiskRefusalOf(group)) is { } refusal && NeedsRoom(request))
             return refusal;

@@ -20,6 +20,11 @@ internal static class ClusterMetrics
         set.Gauge("backup_age_seconds", "Age of the newest time that the continuous backup can restore.");
         if (reading.Backup is { } backup)
             set.Sample(backup.AgeMs(reading.UnixMs) / 1000.0);
+        set.Gauge("cluster_primary", "Whether the cluster is a primary, and neither a standby nor demoted.")
+            .Sample(reading.View.Role.Role == ClusterRole.Primary ? 1 : 0);
+        set.Gauge("standby_lag_seconds", "Age of the time that all shards of a standby have reached.");
+        if (Views.StandbyViews.Of(reading).LagSeconds is { } lagSeconds)
+            set.Sample(lagSeconds);
         set.Gauge("map_epoch", "Version of the shard map.").Sample(reading.View.Map.Epoch);
         set.Gauge("shards_without_leader", "Number of shards that no node can serve.").Sample(
             reading.View.Map.Shards.Count(shard => Views.ClusterViews.IsUnserved(reading, shard)));

@@ -120,6 +120,8 @@ internal static class CommandDispatcher
             return spec.Has(CommandFlags.NoAuthentication) ? null : RespErrorText.NoAuthentication;
         if (session.Server.IsSuspended && UsesData(spec))
             return Suspended;
+        if (session.Server.Gate.Reason is not null && UsesData(spec))
+            return session.Server.Gate.RefusalOf(spec);
         if ((spec.Categories & NeedsUsers) != 0 && !session.Server.Users.IsCurrent)
             return ConnectionSession.UsersUnknown;
         if (!account.Rights.HasAll && AccessCheck.Refuse(session, spec, arguments) is { } refusal)

@@ -52,6 +52,12 @@ internal static class ServerCommands
     private static void Role(ConnectionSession session, ClientRequest request)
     {
         var cluster = session.Server.Cluster;
+        if (session.Server.Gate.Reason is not null)
+        {
+            WriteReplicaRole(request.Reply);
+            request.Complete();
+            return;
+        }
         var followers = session.IsStandalone ? [] : FollowerNodes.Of(cluster);
         request.Reply.WriteArrayHeader(3);
         request.Reply.WriteBulk("master"u8);
@@ -65,6 +71,17 @@ internal static class ServerCommands
             request.Reply.WriteBulkInteger(cluster.Map.Epoch);
         }
         request.Complete();
+    }
+
+    /// <summary>A cluster that is not the primary has no connection to it, and does not know its address.</summary>
+    private static void WriteReplicaRole(RespWriter reply)
+    {
+        reply.WriteArrayHeader(5);
+        reply.WriteBulk("slave"u8);
+        reply.WriteBulk("?"u8);
+        reply.WriteInteger(0);
+        reply.WriteBulk("none"u8);
+        reply.WriteInteger(-1);
     }
 
     /// <summary>Every acknowledged write is on a majority, and replies keep their order: when this one arrives, the

@@ -137,7 +137,8 @@ internal static class StatusReport
         var followers = isStandalone ? [] : FollowerNodes.Of(server.Cluster);
         return
         [
-            "role:master",
+            .. server.Gate.Reason is null ? (string[])["role:master"]
+                : ["role:slave", "master_host:?", "master_port:0", "master_link_status:down"],
             "connected_slaves:" + Number(followers.Length),
             .. followers.Select((node, place) => string.Create(CultureInfo.InvariantCulture,
                 $"slave{place}:ip={node.Host},port={node.Port},state=online,offset={map.Epoch},lag=0")),

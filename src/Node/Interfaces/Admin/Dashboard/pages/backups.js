@@ -11,10 +11,26 @@ export default () => ({
   title: 'Backups',
   panels: [
     { id: 'continuous', title: 'Continuous backup', everyMs: byClusterSize, refresh: showContinuous },
+    { id: 'standby', title: 'Standby', everyMs: byClusterSize, refresh: showStandby },
     { id: 'instructions', title: 'Back up and restore', refresh: showInstructions },
     { id: 'backups', title: 'Single backups', everyMs: byClusterSize, refresh: showBackups },
   ],
 });
+
+async function showStandby() {
+  /** @type {Api.StandbyView} */
+  const standby = await read('standby');
+  /** @param {number | null | undefined} unixMs */
+  const ago = unixMs => (unixMs == null ? 'not yet' : `${span(Math.max(0, standby.unixMs - unixMs))} ago`);
+  show('standby', standby.problem ? element('p', { class: 'problem' }, ...withCode(standby.problem)) : null,
+    standby.replicasWanted == null ? facts([['Role of this cluster', standby.role]]) : facts([
+      ['Role of this cluster', standby.role], ['Archived', ago(standby.archivedUnixMs)],
+      ['Replayed', colored(standby.isBehind ? 'error' : '', ago(standby.replayedUnixMs))],
+      ['Verified', ago(standby.verifiedUnixMs)],
+      ['Replicas loaded', `${standby.replicasLoaded} of ${standby.replicasWanted}`],
+    ]),
+    standby.location ? element('pre', {}, standby.location) : null);
+}
 
 async function showContinuous() {
   /** @type {Api.ContinuousBackupView} */

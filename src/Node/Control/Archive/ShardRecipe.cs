@@ -1,7 +1,6 @@
-using ShardStore.Node.Control.Archive;
 using ShardStore.Node.Network.Clocks;
 
-namespace ShardStore.Cli.Backup.Continuous;
+namespace ShardStore.Node.Control.Archive;
 
 /// <summary>How one shard is rebuilt: from a base, with its log up to a time. The parents of a base without a snapshot
 /// are replayed to their end.</summary>

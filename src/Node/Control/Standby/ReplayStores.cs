@@ -1,0 +1,64 @@
+using System.Collections.Concurrent;
+using ShardStore.Node.Shards.Replication;
+using ShardStore.Storage;
+using ShardStore.Storage.Space;
+
+namespace ShardStore.Node.Control.Standby;
+
+/// <summary>The stores that a standby has open outside of Raft groups. They share the node's memory and disk budgets
+/// with its replicas. Thread-safe.</summary>
+internal sealed class ReplayStores(ReplicaHost host, long roundMs)
+{
+    private readonly ConcurrentDictionary<string, IKeyValueStore> _open = [];
+
+    public IStoreEngine Engine => host.Stores;
+
+    public IDiskSpace Space => host.Space;
+
+    public long RoundMs => roundMs;
+
+    public long CheckpointBytes => host.Options.CheckpointBytes;
+
+    public long MonotonicMs => host.NowMicros / 1000;
+
+    public long WallMs => host.Clock.WallMs;
+
+    /// <summary>Such a failure concerns one shard or object, and the other shards continue.</summary>
+    public static bool IsLocal(Exception failure) =>
+        failure is IOException or StorageCorruptException or InvalidDataException;
+
+    public IKeyValueStore Open(string directory, out CheckpointState? state) =>
+        Add(directory, Engine.Open(directory, out state));
+
+    public IKeyValueStore Create(string directory) => Add(directory, Engine.Create(directory));
+
+    public void Close(string directory) => Release(directory)?.Dispose();
+
+    public void Delete(string directory)
+    {
+        Close(directory);
+        Engine.Delete(directory);
+    }
+
+    /// <summary>Somebody else closes the store from now on.</summary>
+    public IKeyValueStore? Release(string directory) => _open.TryRemove(directory, out var store) ? store : null;
+
+    /// <summary>No task may use the stores any more.</summary>
+    public void CloseAll()
+    {
+        foreach (var directory in _open.Keys)
+            Close(directory);
+    }
+
+    public void RequireRoom(long bytes, DiskUse use)
+    {
+        if ((use != DiskUse.Checkpoint && Space.IsLow) || !Space.HasRoomFor(bytes, use))
+            throw new IOException("the disk is nearly full; free space or enlarge it");
+    }
+
+    private IKeyValueStore Add(string directory, IKeyValueStore store)
+    {
+        store.Maintenance?.UseAccount(Space);
+        return _open[directory] = store;
+    }
+}

@@ -1,0 +1,148 @@
+using ShardStore.Engine;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Archive;
+using ShardStore.Node.Control.Standby;
+using ShardStore.Simulation.Backups;
+using ShardStore.Simulation.Nodes;
+using ShardStore.Simulation.World;
+using ShardStore.Tests;
+using Xunit;
+
+namespace ShardStore.Simulation.Tests;
+
+public sealed class StandbyTests
+{
+    private readonly SimulatedWorld _world = new(5);
+
+    [Fact]
+    public void A_promotion_keeps_its_guarantees_through_crashes_splits_and_merges()
+    {
+        var (failures, totals) = (new List<string>(), new RunCounters());
+        foreach (var world in Enumerable.Range(1, LongTests.Sample(quick: 3, full: 200)).Select(NewWorld))
+        {
+            if (Record.Exception(() => Play(world)) is { } failure)
+                failures.Add($"seed {world.Seed}: {failure}\n{string.Join('\n', world.LastLines.TakeLast(20))}");
+            totals.Add(world.Counters);
+        }
+        Assert.True(failures.Count == 0, string.Join("\n\n", failures));
+        Assert.True(totals["standby: acknowledged writes found"] > 0 && totals["standby: keys compared"] > 0);
+
+        static SimulatedWorld NewWorld(int seed) => new(seed);
+    }
+
+    /// <summary>Random promotions rarely meet the moment between the commits of a transaction.</summary>
+    [Fact]
+    public void A_transaction_that_only_its_home_has_committed_is_completed()
+    {
+        var play = new StandbyPlay(_world, withFaults: false);
+        var (deadline, timeMs) = (_world.NowMicros + 60_000_000, 0L);
+        _world.Events.RunUntil(deadline, () => (timeMs = HalfCommittedMs(play.Primary)) > 0);
+        play.Run(5_000_000);
+        play.Primary.Bucket.FailureShare = 1;
+        var late = play.AddStandby("c", withFaults: false, awaitsSeed: false);
+        var promotion = new Promotion(AllowsLoss: true, IsDetached: true) { TimeMs = timeMs };
+        late.Operate("choose the time", core => StandbyPlay.RoleOf(core) is { IsStandby: true } role
+            ? new SetRole(role.Version, role with
+            {
+                Role = ClusterRole.Promoting,
+                Standby = role.Standby! with { Promotion = promotion },
+            }) : null, () => late.Role.Role == ClusterRole.Promoting);
+        play.Primary.Bucket.FailureShare = 0;
+
+        late.Await("be promoted", () => late.Role.Role == ClusterRole.Primary);
+
+        play.CheckEqualsRestore(late);
+        Assert.NotEqual(0, _world.Counters["standby: transactions committed by a promotion"]);
+    }
+
+    [Fact]
+    public void A_demotion_waits_for_a_node_that_is_down_and_can_be_undone()
+    {
+        var play = new StandbyPlay(_world, withFaults: false);
+        var (primary, down) = (play.Primary, play.Primary.Cluster.Node(3));
+        down.Crash(losesPower: true, "killed");
+        primary.Operate("begin", StandbyPlay.Demotion, () => primary.Role.Role == ClusterRole.Demoting);
+        play.Run(10_000_000);
+        Assert.Contains(primary.Cluster.Alive, node => node.Core!.Roles.DemotionAwaits?.StartsWith("n3") == true);
+        down.Start();
+        play.Demote(primary);
+
+        primary.Operate("resume", StandbyPlay.Undoing, () => primary.Role.Role == ClusterRole.Primary);
+
+        play.Standby.Operate(
+            "be refused", StandbyPlay.Promotion(allowsLoss: false), () => play.Standby.Role.Standby!.Refusal != null);
+        Assert.Contains("would be lost", play.Standby.Role.Standby!.Refusal);
+        play.SwitchOverAndBack();
+    }
+
+    [Fact]
+    public void A_lost_segment_prevents_a_promotion_until_a_later_snapshot_exists()
+    {
+        var play = new StandbyPlay(_world, withFaults: false) { Standby = { IsCutOff = true } };
+        play.Run(3_000_000);
+        using var repository = play.Primary.Bucket.Open(node: null);
+        var last = Now(repository.Objects.ListBeforeAsync(Repository.NameOf(Repository.Log, 1 << 30), default));
+        foreach (var name in last.TakeLast(6))
+            repository.Objects.DeleteAsync(name, default);
+        play.Standby.IsCutOff = false;
+
+        play.Standby.Await("report it", () => play.Standby.Progress?.Obstacle?.Contains("is missing") == true);
+        Assert.Throws<RoleException>(() => RoleRequests.Promote(
+            play.Standby.Role, play.Standby.Progress, new Promotion(AllowsLoss: true, IsDetached: false)));
+
+        play.Primary.StartBackup(retentionMs: 8_000);
+        var nowMs = SimulatedClock.TrueMs(_world);
+        play.Standby.Await("catch up", () => play.Standby.Progress is { Problem: null } now && now.ReplayedMs > nowMs);
+        play.Drill();
+    }
+
+    [Fact]
+    public void A_standby_stays_before_a_newer_command_level_and_can_be_promoted_to_that_time()
+    {
+        var play = new StandbyPlay(_world, withFaults: false) { Standby = { IsCutOff = true } };
+        using var repository = play.Primary.Bucket.Open(node: null);
+        var before = Now(repository.LoadAsync(default)).Catalog;
+        var newer = new ArchiveManifest(0, before.Versions) { Level = CommandLevel.Current + 1 };
+        Assert.NotNull(Now(repository.TryAppendAsync(before, newer, notes: null, default)));
+        play.Standby.IsCutOff = false;
+        play.Standby.Await("report it", () => play.Standby.Progress is { Problem: { } problem } progress
+            && problem.Contains("newer release") && progress.ArchivedMs > before.NewestMs() + 3_000);
+
+        play.Standby.Operate(
+            "be promoted", StandbyPlay.Promotion(allowsLoss: true), () => !play.Standby.Role.IsStandby);
+
+        Assert.Equal(before.NewestMs(), play.Standby.Role.Standby!.Promotion!.TimeMs);
+        play.CheckEqualsRestore(play.Standby);
+    }
+
+    [Fact]
+    public void A_standby_whose_entries_have_expired_loads_its_shards_again()
+    {
+        var play = new StandbyPlay(_world, withFaults: false) { Standby = { IsCutOff = true } };
+        play.Primary.StartBackup(retentionMs: 4_000);
+        play.Run(25_000_000);
+        Assert.NotEqual(0, _world.Counters[$"continuous backup: deleted in {Repository.Log}"]);
+        play.Standby.IsCutOff = false;
+
+        play.SwitchOverAndBack();
+    }
+
+    private static void Play(SimulatedWorld world)
+    {
+        var play = new StandbyPlay(world);
+        Action[] scenes = [play.Drill, play.SwitchOverAndBack, play.FailOver];
+        scenes[world.Seed % scenes.Length]();
+    }
+
+    /// <summary>A repository that is opened without a node answers at once.</summary>
+    private static T Now<T>(Task<T> request) => request.GetAwaiter().GetResult();
+
+    /// <summary>Returns the time of a decision that a participant will log at a later time, or 0.</summary>
+    private long HalfCommittedMs(Site site) => (
+        from home in site.Leaders
+        from decision in home.Shard!.Commands.Intents.All
+        from other in site.Leaders
+        where decision.IsDecision && other.Shard!.Commands.Intents.IsHeldBy(decision.Id)
+            && other.Raft.LastIndex == other.Raft.AppliedIndex && SimulatedClock.TrueMs(_world) > home.Machine.ClockMs
+        select home.Machine.ClockMs).FirstOrDefault();
+}
