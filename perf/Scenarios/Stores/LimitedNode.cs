@@ -6,6 +6,7 @@ namespace ShardStore.Scenarios.Stores;
 internal sealed class LimitedNode : IStoreCluster
 {
     public const string Ours = "one-node";
+    public const string Encrypted = "one-encrypted";
     public const string Kvrocks = "kvrocks";
 
     private const int AdminOffset = 50;
@@ -76,8 +77,11 @@ internal sealed class LimitedNode : IStoreCluster
             "--rocksdb.block_cache_size", $"{KeySet.MemoryMb}", "--rocksdb.write_buffer_size", "32",
             "--rocksdb.wal_size_limit_mb", "0", "--rocksdb.wal_ttl_seconds", "0",
             "--rocksdb.write_options.sync", isFilling ? "no" : "yes")
-        : _memory.Start(
-            "dotnet", Path.Combine(AppContext.BaseDirectory, "shardstore.dll"), "node", "--id", "n1",
+        : _memory.Start("dotnet",
+        [
+            Path.Combine(AppContext.BaseDirectory, "shardstore.dll"), "node", "--id", "n1",
             "--dir", _folder.FullName, "--listen", Endpoints[0], "--peer-listen", $"127.0.0.1:{_port + PeerOffset}",
-            "--admin-listen", $"127.0.0.1:{_port + AdminOffset}", "--memory-mb", $"{KeySet.MemoryMb}");
+            "--admin-listen", $"127.0.0.1:{_port + AdminOffset}", "--memory-mb", $"{KeySet.MemoryMb}",
+            .. Name == Encrypted ? ["--encryption-key-command", ShardStoreProcesses.KeyCommand] : Array.Empty<string>(),
+        ]);
 }

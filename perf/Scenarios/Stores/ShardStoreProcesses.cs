@@ -28,6 +28,12 @@ internal sealed class ShardStoreProcesses : IStoreCluster
     /// <summary>The same cluster with a continuous backup to a local directory.</summary>
     public const string WithBackup = "backup";
 
+    /// <summary>The same cluster with encryption at rest.</summary>
+    public const string Encrypted = "encrypted";
+
+    /// <summary>The data is generated, so its key need not be secret.</summary>
+    public static readonly string KeyCommand = $"echo {new string('7', 64)}";
+
     private const int GatherSecondsMax = 120;
     private const int GatherStepSeconds = 5;
 
@@ -62,9 +68,10 @@ internal sealed class ShardStoreProcesses : IStoreCluster
         var share = Math.Max(0.05, (double)cores.Count / nodes).ToString("F2", CultureInfo.InvariantCulture);
         string[] standalone = IsStandalone ? ["--standalone-port", $"{_port + StandaloneOffset}"] : [];
         string[] settings = name == ManyShards ? ["--shards", "48", "--balancer", "off"] : [];
-        _dev = new StoreProcess("taskset",
+        string[] variables = name == Encrypted ? [$"SHARDSTORE_ENCRYPTION_KEY_COMMAND={KeyCommand}"] : [];
+        _dev = new StoreProcess("env",
         [
-            "--cpu-list", string.Join(',', cores),
+            .. variables, "taskset", "--cpu-list", string.Join(',', cores),
             "dotnet", program ?? Path.Combine(AppContext.BaseDirectory, "shardstore.dll"),
             "dev", "--processes", "--nodes", $"{nodes}", "--replicas", $"{nodes}",
             "--port", $"{_port}", "--admin-port", $"{_port + AdminOffset}", "--capacity-cores", share,

@@ -19,9 +19,11 @@ internal static class StoreList
         },
         Variant(ShardStoreProcesses.Standalone),
         Variant(ShardStoreProcesses.WithBackup),
+        Variant(ShardStoreProcesses.Encrypted),
         Variant(ShardStoreProcesses.OnePort),
         InMemory(RedisProcesses.SingleValkey) with { IsDefault = false },
         Limited(LimitedNode.Ours, "redis-cli"),
+        Limited(LimitedNode.Encrypted, "redis-cli") with { IsDefault = false },
         Limited(LimitedNode.Kvrocks, "redis-cli", "kvrocks"),
     ];
 
