@@ -23,6 +23,9 @@ public static class Features
     public static Feature PeerAuthentication { get; } = new(
         CommandLevel.Release16, "If the cluster has a password, nodes authenticate each other also without TLS.");
 
+    public static Feature Encryption { get; } = new(
+        CommandLevel.Release16, "An existing data directory can be encrypted, and a backup's key can be rotated.");
+
     public static Feature AtomicJsonSets { get; } = new(
         CommandLevel.Release16, "A JSON.MSET that fails changes no document, also if it names a key twice.");
 

@@ -142,7 +142,7 @@ internal sealed partial class NodeEncryption(NodeOptions options, NodeDirectory 
     private void RequireFinalized()
     {
         if (directory.Identity is { } identity && Directory.Exists(PathOf("log"))
-            && !Features.Release16Check.IsEnabledAt(identity.FinalizedLevel))
+            && !Features.Encryption.IsEnabledAt(identity.FinalizedLevel))
         {
             throw new IOException($"data directory {options.Dir}: cannot be encrypted yet, because that would prevent "
                 + "a rollback; start the node without a key, and run `ctl upgrade finalize` first");

@@ -31,7 +31,7 @@ public sealed class FormatGateTests
         ["tag ControlKind 37"] = Features.ClusterPauses,
         ["tag PublishMarker 5"] = Features.LostPublishers,
         ["tag PublishMarker 6"] = Features.LostPublishers,
-        ["version NodeDirectory 4"] = Features.Release16Check,
+        ["version NodeDirectory 4"] = Features.Encryption,
         ["json BootstrapAtLevel.StandbyOf"] = Features.Standbys,
         ["json ClusterRecord.Role"] = Features.Standbys,
         ["json ShardRecord.Seed"] = Features.Standbys,

@@ -216,7 +216,8 @@ internal sealed class Repository(string location, IObjectStore objects, ObjectCo
     {
         try
         {
-            return await objects.ReadAsync(name, stop) is { } bytes ? codec.Decode(name, bytes) : null;
+            return await objects.ReadAsync(name, stop) is { } bytes
+                ? await codec.DecodeAsync(name, bytes, objects, stop) : null;
         }
         catch (InvalidDataException failure)
         {

@@ -27,6 +27,11 @@ internal static class BackupStart
         try
         {
             using var repository = Repository.Open(change.Location, change.KeyFile);
+            if (KeyRotation.Find(reading.Backup?.Settings, change.Location, change.KeyFile) is { } rotation)
+            {
+                reading.Require(Features.Encryption, "Rotating the key of a backup");
+                await rotation.PrepareAsync(limit.Token);
+            }
             var settings = await change.ResolveAsync(repository, reading.UnixMs, limit.Token);
             var nodes = reading.View.Nodes.Select(node => node.Number).Where(reading.IsReachable);
             await source.Backup.PrepareAsync(repository, settings, nodes, limit.Token);

@@ -8,7 +8,8 @@ namespace ShardStore.Node.Control.Archive.Objects;
 
 /// <summary>Compresses, checks and optionally encrypts the objects of a repository. The checksum and the authentication
 /// tag cover the object's name, so no object can be renamed. Each object has its own AES-256-GCM key, which
-/// is derived from the repository's key and a random salt.
+/// is derived from the repository's key and a random salt. After a <see cref="KeyRotation"/>, the object "keys/ID" has
+/// the earlier keys, one after the other.
 /// <code>crc:4 "SSAR" version:1 flags:1 content-length:4 [key-id:8 salt:16 tag:16] payload</code></summary>
 internal sealed class ObjectCodec(byte[]? key)
 {
@@ -29,11 +30,13 @@ internal sealed class ObjectCodec(byte[]? key)
     /// <summary>A constant nonce is safe because no key is used twice.</summary>
     private static readonly byte[] s_nonce = new byte[12];
 
+    private volatile byte[][] _earlierKeys = [];
+
+    public string EarlierKeysName => $"keys/{Convert.ToHexStringLower(IdOf(key!))}";
+
     private static ReadOnlySpan<byte> Magic => "SSAR"u8;
 
     private int PayloadAt => key is null ? KeyIdAt : CiphertextAt;
-
-    private ReadOnlySpan<byte> KeyId => Derive("key id"u8).AsSpan(0, SaltAt - KeyIdAt);
 
     /// <summary>A byte order mark and surrounding white space are ignored, because editors add them.</summary>
     public static byte[] ReadKey(string path)
@@ -78,14 +81,35 @@ internal sealed class ObjectCodec(byte[]? key)
         BinaryPrimitives.WriteInt32LittleEndian(bytes[LengthAt..], content.Length);
         if (key is not null)
         {
-            KeyId.CopyTo(bytes[KeyIdAt..]);
+            IdOf(key).CopyTo(bytes[KeyIdAt..]);
             RandomNumberGenerator.Fill(bytes[SaltAt..TagAt]);
-            using var cipher = CipherOf(bytes);
+            using var cipher = CipherOf(bytes, key);
             var payload = bytes[CiphertextAt..];
             cipher.Encrypt(s_nonce, payload, payload, bytes[TagAt..CiphertextAt], Authenticated(name, bytes));
         }
         BinaryPrimitives.WriteUInt32LittleEndian(bytes, ChecksumOf(name, bytes));
         return bytes.Length;
+    }
+
+    /// <summary>Like <see cref="Decode"/>, but first fetches the earlier keys if the object needs one.</summary>
+    public async Task<byte[]> DecodeAsync(string name, byte[] bytes, IObjectStore objects, CancellationToken stop)
+    {
+        if (key is not null && bytes.Length >= CiphertextAt && (bytes[FlagsAt] & FlagEncrypted) != 0
+            && KeyOf(bytes) is null)
+            await LoadEarlierKeysAsync(objects, stop);
+        return Decode(name, bytes);
+    }
+
+    /// <summary>Returns the object that gives a successor this key and all earlier ones, or null if the successor's key
+    /// is one of them.</summary>
+    public async Task<byte[]?> EncodeKeysForAsync(ObjectCodec successor, IObjectStore objects, CancellationToken stop)
+    {
+        await LoadEarlierKeysAsync(objects, stop);
+        if (_earlierKeys.Any(earlier => new ObjectCodec(earlier).EarlierKeysName == successor.EarlierKeysName))
+            return null;
+        byte[] content = [.. key!, .. _earlierKeys.SelectMany(earlier => earlier)];
+        var bytes = new byte[EncodedBytesMax(content.Length)];
+        return bytes[..successor.Encode(successor.EarlierKeysName, content, bytes)];
     }
 
     /// <summary>Overwrites <paramref name="bytes"/> if they are encrypted.</summary>
@@ -118,11 +142,14 @@ internal sealed class ObjectCodec(byte[]? key)
     {
         if (key is null)
             throw new InvalidDataException("is encrypted; pass the repository's key with --key-file");
-        if (bytes.Length < CiphertextAt || !bytes[KeyIdAt..].StartsWith(KeyId))
-            throw new InvalidDataException("was encrypted with a different key than the one in --key-file");
+        if (bytes.Length < CiphertextAt || KeyOf(bytes) is not { } used)
+        {
+            throw new InvalidDataException("was encrypted with a different key than the one in --key-file; after a "
+                + "rotation, use the newest key");
+        }
         try
         {
-            using var cipher = CipherOf(bytes);
+            using var cipher = CipherOf(bytes, used);
             var payload = bytes[CiphertextAt..];
             cipher.Decrypt(s_nonce, payload, bytes[TagAt..CiphertextAt], payload, Authenticated(name, bytes));
         }
@@ -132,8 +159,30 @@ internal sealed class ObjectCodec(byte[]? key)
         }
     }
 
-    private AesGcm CipherOf(ReadOnlySpan<byte> bytes) => new(Derive(bytes[SaltAt..TagAt]), CiphertextAt - TagAt);
+    private byte[]? KeyOf(ReadOnlySpan<byte> bytes)
+    {
+        var id = bytes[KeyIdAt..SaltAt].ToArray();
+        return _earlierKeys.Prepend(key!).FirstOrDefault(each => IdOf(each).SequenceEqual(id));
+    }
 
-    private byte[] Derive(ReadOnlySpan<byte> purpose) =>
-        HKDF.Expand(HashAlgorithmName.SHA256, key!, KeyBytes, purpose.ToArray());
+    private async Task LoadEarlierKeysAsync(IObjectStore objects, CancellationToken stop)
+    {
+        try
+        {
+            if (await objects.ReadAsync(EarlierKeysName, stop) is { } bytes)
+                _earlierKeys = [.. Decode(EarlierKeysName, bytes).Chunk(KeyBytes)];
+        }
+        catch (InvalidDataException failure)
+        {
+            throw new InvalidDataException($"needs the object {EarlierKeysName}, which {failure.Message}", failure);
+        }
+    }
+
+    private static AesGcm CipherOf(ReadOnlySpan<byte> bytes, byte[] secret) =>
+        new(Derive(secret, bytes[SaltAt..TagAt]), CiphertextAt - TagAt);
+
+    private static byte[] IdOf(byte[] secret) => Derive(secret, "key id"u8)[..(SaltAt - KeyIdAt)];
+
+    private static byte[] Derive(byte[] secret, ReadOnlySpan<byte> purpose) =>
+        HKDF.Expand(HashAlgorithmName.SHA256, secret, KeyBytes, purpose.ToArray());
 }
