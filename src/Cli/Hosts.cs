@@ -77,7 +77,8 @@ public sealed class Hosts : IHosts
         logging.AddSimpleConsole(console =>
         {
             console.SingleLine = true;
-            console.TimestampFormat = "HH:mm:ss.fff ";
+            console.UseUtcTimestamp = true;
+            console.TimestampFormat = "yyyy-MM-dd'T'HH:mm:ss.fff'Z' ";
         });
     });
 
@@ -85,8 +86,8 @@ public sealed class Hosts : IHosts
         // Functions, because they are asked for each message and so follow the switch.
         LoggerFactory.Create(logging => addOutput(logging.SetMinimumLevel(LogLevel.Debug)
             .AddFilter(logged => logged >= level.Level)
-            // A client must not be able to turn off the record of what it does next.
-            .AddFilter(AuditLog.Category, logged => logged >= level.Level || logged >= level.InitialLevel)
+            // No log level turns off the audit log.
+            .AddFilter(AuditLog.Category, LogLevel.Information)
             .AddFilter("Microsoft", logged => logged >= LogLevel.Warning && logged >= level.Level)));
 
     internal static async Task WaitAsync(CancellationToken stop)

@@ -17,6 +17,9 @@ public sealed record AccessOptions
     /// <summary>The files overwrite the users that the cluster has.</summary>
     public bool ResetUsers { get; init; }
 
+    /// <inheritdoc cref="Interfaces.Users.AuditLog.IncludesAccesses"/>
+    public bool AuditsAccesses { get; init; }
+
     /// <summary>Only the password protects an address that other machines can reach, so it must never be removed.
     /// </summary>
     public bool IsPasswordRequired { get; init; }

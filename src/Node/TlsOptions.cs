@@ -30,6 +30,9 @@ public sealed record TlsOptions
     /// <summary>Whether clients must show a certificate.</summary>
     public TlsDemand AuthClients { get; init; } = TlsDemand.Yes;
 
+    /// <summary>The field of a client's certificate that names the user whom it logs in.</summary>
+    public CertificateUser AuthClientsUser { get; init; }
+
     /// <summary>Between nodes, where both sides show a certificate. Optional: takes plain connections, too, while a
     /// cluster is switched over.</summary>
     public TlsDemand Peers { get; init; }
@@ -53,4 +56,13 @@ public enum TlsDemand
     No,
     Optional,
     Yes,
+}
+
+/// <summary>The values of tls-auth-clients-user, as in Valkey.</summary>
+public enum CertificateUser
+{
+    Off,
+
+    /// <summary>The common name of the subject.</summary>
+    Cn,
 }

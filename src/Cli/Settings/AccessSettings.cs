@@ -25,7 +25,10 @@ public static class AccessSettings
         "Recover from a lockout: replace all users of the cluster with those in users-file, or, with only "
         + "password-file, give the default user that password and all permissions. Set it for one start of one node.");
 
-    public static IReadOnlyList<Setting> All { get; } = [PasswordFile, UsersFile, ResetUsers];
+    private static readonly Setting<bool> AuditAccess = Flag("audit-access",
+        "Add successful logins, and commands that a user's rules deny, to the audit log.");
+
+    public static IReadOnlyList<Setting> All { get; } = [PasswordFile, UsersFile, ResetUsers, AuditAccess];
 
     internal static AccessOptions Read(SettingValues values, TlsOptions tls)
     {
@@ -36,6 +39,7 @@ public static class AccessSettings
             PasswordFile = Given(values, PasswordFile),
             UsersFile = Given(values, UsersFile),
             ResetUsers = values.Get(ResetUsers),
+            AuditsAccesses = values.Get(AuditAccess),
             IsPasswordRequired = isRemote && !values.Get(NodeSettings.AllowRemote),
         };
         return options is { ResetUsers: true, PasswordFile: null, UsersFile: null }

@@ -49,6 +49,10 @@ public static class TlsSettings
         "Whether TLS clients must present a certificate. With optional, a certificate is verified only if one is "
         + "presented.");
 
+    private static readonly Setting<CertificateUser> AuthClientsUser = Choice(
+        "tls-auth-clients-user", CertificateUser.Off,
+        "With cn, a verified client certificate logs in the user that has its common name, without a password.");
+
     private static readonly Setting<TlsDemand> Peers = Choice("tls-peers", TlsDemand.No,
         "Use mutual TLS between nodes. Each node's certificate must contain its id or host name. To enable it on a "
         + "running cluster, restart all nodes with optional, which accepts both, and then with yes.");
@@ -57,7 +61,8 @@ public static class TlsSettings
 
     public static IReadOnlyList<Setting> All { get; } =
     [
-        Listen, StandaloneListen, AnnouncePort, CertFile, KeyFile, KeyPasswordFile, CaFile, AuthClients, Peers, Admin,
+        Listen, StandaloneListen, AnnouncePort, CertFile, KeyFile, KeyPasswordFile, CaFile, AuthClients,
+        AuthClientsUser, Peers, Admin,
     ];
 
     internal static TlsOptions Read(SettingValues values)
@@ -73,6 +78,7 @@ public static class TlsSettings
             KeyPasswordFile = FileOf(values, KeyPasswordFile),
             CaFile = FileOf(values, CaFile),
             AuthClients = values.Get(AuthClients),
+            AuthClientsUser = values.Get(AuthClientsUser),
             Peers = values.Get(Peers),
             Admin = values.Get(Admin),
         };
@@ -100,6 +106,11 @@ public static class TlsSettings
     {
         if (options is { StandaloneListen: not null, Listen: null })
             throw new UsageException(values.Refusal(StandaloneListen, "needs --tls-listen"));
+        if (options is { AuthClientsUser: CertificateUser.Cn } and ({ Listen: null } or { AuthClients: TlsDemand.No }))
+        {
+            throw new UsageException(
+                values.Refusal(AuthClientsUser, "needs --tls-listen, and --tls-auth-clients yes or optional"));
+        }
         if (!options.IsUsed)
             return;
         if (options.CertFile is null)

@@ -31,7 +31,7 @@ internal sealed partial class ClientFront(NodeCore core, ILogger logger)
             ClusterParameters = new ClusterParameters(core.Metadata, logger),
             Users = new UserDirectory(core.Metadata, access, AllCommands.Table, logger, Directory)
             {
-                Audit = NewAuditLog(),
+                Audit = NewAuditLog(access),
             },
             Scripts = new ScriptDirectory(core.Metadata, logger),
             Gateway = core.Gateway,
@@ -57,9 +57,9 @@ internal sealed partial class ClientFront(NodeCore core, ILogger logger)
         return server;
     }
 
-    private AuditLog NewAuditLog()
+    private AuditLog NewAuditLog(AccessOptions access)
     {
-        var log = new AuditLog(AuditLogger);
+        var log = new AuditLog(AuditLogger) { IncludesAccesses = access.AuditsAccesses };
         core.Hosts.First.Ticked += nowMicros =>
         {
             log.Tick(nowMicros);

@@ -297,6 +297,8 @@ public sealed class NodeRuntime : IAsyncDisposable
             IndexShare = (float)Core.Hosts.First.Stores.IndexShare,
         },
         LogEntries = () => Core.Hosts.All.Sum(host => host.EntriesApplied),
+        Certificate = () => Tls?.Current.FirstToExpire is { } first
+            ? CertificateExpiry.Of(first.NotBefore, first.NotAfter) : default,
         SyncingSince = () => Committer.CommittingSinceMicros,
         Disk = () => (Space.UsedShare, Space.IsLow),
         Damaged = () => Core.Hosts.All.Sum(host => host.Damage.StoresNow) + Log.Damage.Count,

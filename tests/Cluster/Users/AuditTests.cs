@@ -9,14 +9,16 @@ namespace ShardStore.Cluster.Tests.Users;
 
 public sealed partial class AuditTests : IAsyncLifetime
 {
+    private static readonly ClusterShape s_shape =
+        new() { Nodes = 1, Replicas = 1, Shards = 2, HasStandalonePorts = true };
+
     private LiveCluster _cluster = null!;
     private RespClient _client = null!;
     private int _linesSeen;
 
     public async Task InitializeAsync()
     {
-        _cluster = await LiveCluster.StartAsync(
-            new ClusterShape { Nodes = 1, Replicas = 1, Shards = 2, HasStandalonePorts = true });
+        _cluster = await LiveCluster.StartAsync(s_shape);
         _client = await _cluster.ConnectStandaloneAsync();
         _client.Pipeline("acl setuser alice on >hunter2 ~* +@all -swapdb", "auth alice hunter2");
         await ExpectAsync("default|ACL SETUSER|alice|ok|");
@@ -70,6 +72,22 @@ public sealed partial class AuditTests : IAsyncLifetime
         await ExpectAsync(
             "alice|ACL SETUSER|default|ok|", "alice|login|admin port|denied|",
             "|DELETE /api/v1/nodes/{name}|n1|denied|401");
+        Assert.DoesNotContain("hunter", _cluster[0].Output);
+    }
+
+    [Fact]
+    public async Task A_quiet_node_records_logins_and_denied_accesses_on_request()
+    {
+        await DisposeAsync();
+        (_cluster, _linesSeen) = (await LiveCluster.StartAsync(
+            s_shape with { More = ["--audit-access", "--log-level", "error"] }), 0);
+        _client = await _cluster.ConnectStandaloneAsync();
+        _client.Pipeline("acl setuser bob on >hunter2 ~b* +get +eval", "auth bob hunter2", "get a", "set b hunter3");
+        _client.Call("eval \"redis.call('get', 'c')\" 0");
+
+        await ExpectAsync(
+            "default|ACL SETUSER|bob|ok|", "bob|login|client port|ok|", "bob|access key|a|denied|NOPERM",
+            "bob|access command|set|denied|NOPERM", "bob|access key|c|denied|NOPERM");
         Assert.DoesNotContain("hunter", _cluster[0].Output);
     }
 

@@ -35,6 +35,22 @@ public sealed class HealthStatusTests
         Assert.StartsWith("n3: the index of its keys needs 150", Assert.Single(Alerts("indexMemory")));
     }
 
+    [Theory]
+    [InlineData(365, 15, null)]
+    [InlineData(365, 13, "expires")]
+    [InlineData(1, 0.3, null)]
+    [InlineData(1, 0.2, "expires")]
+    [InlineData(365, -1, "expired")]
+    public void A_certificate_has_an_alert_when_its_renewal_is_overdue(int lifetimeDays, double daysLeft, string? verb)
+    {
+        var end = DateTimeOffset.FromUnixTimeMilliseconds(Reading.UnixMs).AddDays(daysLeft);
+        Report(2, default);
+        Report(3, default, certificate: CertificateExpiry.Of(end.AddDays(-lifetimeDays), end));
+        Assert.Equal(
+            verb is null ? [] : [$"n3: its TLS certificate or a CA of it {verb} at {end:u}"],
+            Alerts("certificateExpiry"));
+    }
+
     [Fact]
     public void A_relayed_link_has_one_alert_and_degrades_the_cluster()
     {
@@ -100,11 +116,12 @@ public sealed class HealthStatusTests
     }
 
     /// <summary>The report takes the way of a sample on the wire.</summary>
-    private void Report(int node, HealthReport health, float indexShare = 0)
+    private void Report(int node, HealthReport health, float indexShare = 0, CertificateExpiry certificate = default)
     {
         health = health with { ControllerPosition = 1UL << 40 };
         var sample = new NodeUtilization(node, 1) { ErrorsPerSecond = 0, Entry = default(EntryWork), Health = health };
         sample = sample with { UnservedShare = 0, Storage = new StorageUse { IndexShare = indexShare } };
+        sample = sample with { Certificate = certificate };
         var bytes = new byte[UtilizationBlock.BlockBytesMax];
         var length = new UtilizationBlock(sample, 0, []).Encode(bytes);
         Assert.True(UtilizationBlock.TryDecode(bytes, out var block, out var consumed, out var error), error);

@@ -22,11 +22,12 @@ public class UtilizationBlockTests
 
     [Theory]
     [InlineData(null, 6, 174)]
-    [InlineData(0.5f, 7, 182)]
+    [InlineData(0.5f, 7, 190)]
     public void Only_a_block_with_an_unserved_share_uses_version_7(float? unserved, int version, int length)
     {
         var block = Sample(1);
-        block = block with { Node = block.Node with { UnservedShare = unserved } };
+        var certificate = unserved is null ? default : new CertificateExpiry(AtUnixS: 9, DueUnixS: 8);
+        block = block with { Node = block.Node with { UnservedShare = unserved, Certificate = certificate } };
         var bytes = Encode(block);
         Assert.True(UtilizationBlock.TryDecode(bytes, out var read, out var consumed, out var error), error);
         Assert.Equal((version, length, block.Node, length), (bytes[0], bytes.Length, read!.Node, consumed));

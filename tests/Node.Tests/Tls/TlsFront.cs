@@ -23,11 +23,12 @@ internal sealed class TlsFront : IClusterView, IAsyncDisposable
     private readonly TlsStore _store;
     private readonly RespServer _server;
 
-    private TlsFront(TestCertificates certificates, TlsDemand demand)
+    private TlsFront(TestCertificates certificates, TlsDemand demand, CertificateUser user)
     {
         var live = new LiveSettings(new KeyEvents(), new MemoryLimit());
         _router = new LocalRouter(2, events: live.Events);
-        _store = TlsStore.Open(certificates.OptionsOf("n1") with { AuthClients = demand }, _log)!;
+        _store = TlsStore.Open(
+            certificates.OptionsOf("n1") with { AuthClients = demand, AuthClientsUser = user }, _log)!;
         Tls = new TlsClients(_store, new IPEndPoint(IPAddress.Loopback, 0));
         var map = LocalCluster.MapOf(2);
         Map = new ShardMap(
@@ -50,8 +51,9 @@ internal sealed class TlsFront : IClusterView, IAsyncDisposable
     public ImmutableArray<int> LedShards => [1];
     public int PlainPort => _server.EndPoint.Port;
 
-    public static TlsFront Start(TestCertificates certificates, TlsDemand demand = TlsDemand.Yes) =>
-        new(certificates, demand);
+    public static TlsFront Start(
+        TestCertificates certificates, TlsDemand demand = TlsDemand.Yes, CertificateUser user = CertificateUser.Off) =>
+        new(certificates, demand, user);
 
     public async Task<SslStream> ConnectAsync(SslClientAuthenticationOptions options)
     {

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using ShardStore.Node.Network.Tls;
 using ShardStore.Node.Tests.Transport;
 using ShardStore.Tests;
@@ -34,6 +36,22 @@ public sealed class TlsStoreTests : IDisposable
         _certificates.IssueForServer("n1");
         await _log.Until("lacks the extended key usage clientAuth");
         Assert.Same(before, store.Current);
+    }
+
+    [Fact]
+    public async Task A_CA_that_expires_before_the_certificate_counts_for_it()
+    {
+        using var authority = X509Certificate2.CreateFromPemFile(
+            _certificates.At("ca.crt"), _certificates.At("ca.key"));
+        using var key = authority.GetECDsaPrivateKey()!;
+        var request = new CertificateRequest(authority.SubjectName, key, HashAlgorithmName.SHA256);
+        foreach (var extension in authority.Extensions)
+            request.CertificateExtensions.Add(extension);
+        using var shorter = request.CreateSelfSigned(authority.NotBefore, DateTimeOffset.UtcNow.AddHours(1));
+        await File.WriteAllTextAsync(_certificates.At("ca.crt"), shorter.ExportCertificatePem());
+
+        await using var store = TlsStore.Open(_certificates.OptionsOf("n1"), _log)!;
+        Assert.Equal(shorter.NotAfter, store.Current.FirstToExpire.NotAfter);
     }
 
     /// <summary>Those of these tests live two days.</summary>

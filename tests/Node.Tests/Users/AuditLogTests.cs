@@ -19,21 +19,33 @@ public sealed class AuditLogTests
     }
 
     [Fact]
-    public void A_flood_is_counted_and_hides_no_other_action()
+    public void A_flood_of_failures_is_counted_and_hides_no_other_error()
     {
         var log = new AuditLog(_logger);
         log.Tick(nowMicros: 0);
         for (var i = 0; i < AuditLog.LinesPerMinuteMax + 7; i++)
+            log.Record(s_flush, AuditOutcome.Failed, "ERR");
+        log.Record(s_flush, AuditOutcome.Failed, "TIMEOUT");
+        log.Tick(nowMicros: 60_000_000);
+
+        Assert.Equal(AuditLog.LinesPerMinuteMax + 2, _logger.Lines.Count);
+        Assert.Equal("action=\"FLUSHALL\" outcome=failed error=\"ERR\" omitted=7", _logger.Lines.Last());
+    }
+
+    [Fact]
+    public void Every_success_has_a_line_and_only_the_first_ones_of_a_minute_have_events()
+    {
+        var log = new AuditLog(_logger);
+        log.Tick(nowMicros: 0);
+        for (var i = 0; i < 1_000; i++)
             log.Record(s_flush with { Action = "CONFIG SET" }, AuditOutcome.Ok);
         log.Record(s_flush, AuditOutcome.Ok);
+        log.Tick(nowMicros: 60_000_000);
 
-        Assert.Equal(AuditLog.LinesPerMinuteMax + 1, _logger.Lines.Count);
+        Assert.Equal(1_001, _logger.Lines.Count);
         for (var i = 0; i < AuditLog.EventsPerMinuteMax; i++)
             Assert.Equal("CONFIG SET", log.TakeEvent()?.Action);
         Assert.Equal("FLUSHALL", log.TakeEvent()?.Action);
-
-        log.Tick(nowMicros: 60_000_000);
-        Assert.Equal("action=\"CONFIG SET\" outcome=ok omitted=7", _logger.Lines.Last());
         log.Record(s_flush with { Action = "CONFIG SET" }, AuditOutcome.Ok);
         Assert.NotNull(log.TakeEvent());
     }

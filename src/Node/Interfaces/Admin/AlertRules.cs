@@ -49,6 +49,8 @@ internal static class AlertRules
         }
         foreach (var alert in HealthAlerts.Of(reading).Concat(MemoryAlerts.Of(reading)))
             yield return alert;
+        foreach (var alert in CertificateAlerts.Of(reading))
+            yield return alert;
         foreach (var alert in SlowDiskAlerts.Of(reading).Concat(PlacementAlerts.Of(reading)))
             yield return alert;
         if (TopologyViews.ElectionAlert(reading) is { } election)

@@ -17,6 +17,7 @@ internal sealed class ClientSocket(Wire wire, EventLoop loop, ILogger logger) : 
         (DualStack.Unmapped(wire.Socket.RemoteEndPoint), DualStack.Unmapped(wire.Socket.LocalEndPoint));
 
     public bool IsSecure => wire.IsSecure;
+    public string? CertificateUser => wire.CertificateUser;
     public int Descriptor { get; } = (int)wire.Socket.SafeHandle.DangerousGetHandle();
     public bool IsReadable { get; private set; }
     public bool IsHungUp { get; private set; }

@@ -119,6 +119,9 @@ public sealed class ConnectionSession
         }
     }
 
+    /// <summary>The user that the client's certificate names, until that login has been decided.</summary>
+    internal string? CertificateUser { get; set; }
+
     public bool IsAuthenticated => _account is not null;
 
     /// <summary>Arguments and unsent replies that the client may have here.</summary>

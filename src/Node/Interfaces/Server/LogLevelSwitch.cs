@@ -17,8 +17,6 @@ public sealed class LogLevelSwitch(LogLevel level)
 
     public static string Names => string.Join(", ", s_names.Select(pair => pair.Name));
 
-    public LogLevel InitialLevel { get; } = level;
-
     public LogLevel Level
     {
         get => _level;

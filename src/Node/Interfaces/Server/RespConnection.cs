@@ -62,6 +62,7 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
         Session = new ConnectionSession(server, this, server.TakeClientId(isStandalone), remote, local)
         {
             IsStandalone = isStandalone,
+            CertificateUser = socket.CertificateUser,
             Forwarding = isStandalone ? server.Options.Gateway!.Connect(loop.Index, () => IsBackedUp) : null,
         };
         _pushes = new PushQueue(Session);
@@ -69,6 +70,7 @@ internal sealed class RespConnection : IRequestOwner, ILoopItem, ISubscriber
         _admission = new ConnectionAdmission(this, server.Admission.Of(loop));
         _requests = new RequestPipeline(this, server, _replies, _admission);
         _held = new ConnectionMemory(Session, _requests, _replies, _pushes);
+        Commands.LoginCommands.LogInByCertificate(Session);
     }
 
     public ConnectionSession Session { get; }

@@ -16,8 +16,9 @@ internal enum AuditOutcome { Ok, Denied, Failed }
 /// <param name="IsChange">Whether the action belongs in the cluster's event log too.</param>
 internal sealed record AuditEntry(string? User, string Address, string Action, string Target, bool IsChange);
 
-/// <summary>Records who did what. Each pair of an action and an outcome has its own rate limit, so that a flood of
-/// failed logins cannot hide a FLUSHALL. Thread-safe.</summary>
+/// <summary>Records who did what. No success is omitted. Anybody can cause failures, so those are limited,
+/// separately for each action and error, because a flood of malformed commands must not hide one that has timed out and
+/// may have taken effect. Thread-safe.</summary>
 internal sealed partial class AuditLog(ILogger logger)
 {
     public const string Category = "audit";
@@ -35,8 +36,11 @@ internal sealed partial class AuditLog(ILogger logger)
 
     private readonly Lock _gate = new();
     private readonly ConcurrentQueue<EventAudit> _events = new();
-    private Dictionary<(string Action, string Outcome), long> _counts = [];
+    private Dictionary<(string Action, string Outcome, string Error), long> _counts = [];
     private long _nextMinuteMicros;
+
+    /// <summary>Whether successful logins and denied accesses to data are recorded too.</summary>
+    public bool IncludesAccesses { get; init; }
 
     /// <param name="entry">The request.</param>
     /// <param name="outcome">How it ended.</param>
@@ -44,10 +48,11 @@ internal sealed partial class AuditLog(ILogger logger)
     public void Record(AuditEntry entry, AuditOutcome outcome, string error = "")
     {
         var word = outcome switch { AuditOutcome.Ok => "ok", AuditOutcome.Denied => "denied", _ => "failed" };
+        var kind = (entry.Action, word, error);
         long count;
         lock (_gate)
-            count = _counts[(entry.Action, word)] = _counts.GetValueOrDefault((entry.Action, word)) + 1;
-        if (count > LinesPerMinuteMax)
+            count = _counts[kind] = _counts.GetValueOrDefault(kind) + 1;
+        if (outcome != AuditOutcome.Ok && count > LinesPerMinuteMax)
             return;
         var audit = new EventAudit(Escape(entry.User ?? ""), entry.Address, entry.Action, Escape(entry.Target), word)
         {
@@ -64,6 +69,25 @@ internal sealed partial class AuditLog(ILogger logger)
     public void RecordFailedLogin(Account? account, string address, string port) =>
         Record(new AuditEntry(account?.Name, address, "login", port, IsChange: false), AuditOutcome.Denied);
 
+    /// <inheritdoc cref="RecordFailedLogin"/>
+    public void RecordLogin(Account account, string address, string port)
+    {
+        if (IncludesAccesses)
+            Record(new AuditEntry(account.Name, address, "login", port, IsChange: false), AuditOutcome.Ok);
+    }
+
+    /// <param name="user">Who has logged in.</param>
+    /// <param name="address">The client's address and port.</param>
+    /// <param name="kind">What the user's rules do not allow.</param>
+    /// <param name="name">Of that command, key, channel or database.</param>
+    public void RecordDenial(string user, string address, RefusalKind kind, string name)
+    {
+        if (!IncludesAccesses)
+            return;
+        var entry = new AuditEntry(user, address, $"access {kind.ToString().ToLowerInvariant()}", name, IsChange: false);
+        Record(entry, AuditOutcome.Denied, "NOPERM");
+    }
+
     /// <summary>Returns the next change for the cluster's event log, or null.</summary>
     public EventAudit? TakeEvent() => _events.TryDequeue(out var audit) ? audit : null;
 
@@ -76,10 +100,10 @@ internal sealed partial class AuditLog(ILogger logger)
         var ended = _counts;
         lock (_gate)
             _counts = [];
-        foreach (var ((action, outcome), count) in ended)
+        foreach (var ((action, outcome, error), count) in ended)
         {
-            if (count > LinesPerMinuteMax)
-                Omitted(logger, action, outcome, count - LinesPerMinuteMax);
+            if (outcome != "ok" && count > LinesPerMinuteMax)
+                Omitted(logger, action, outcome, Escape(error), count - LinesPerMinuteMax);
         }
     }
 
@@ -97,6 +121,6 @@ internal sealed partial class AuditLog(ILogger logger)
         return escaped.Append(text.Length > TextLengthMax ? "..." : "").ToString();
     }
 
-    [LoggerMessage(5251, LogLevel.Warning, "action=\"{Action}\" outcome={Outcome} omitted={Count}")]
-    private static partial void Omitted(ILogger logger, string action, string outcome, long count);
+    [LoggerMessage(5251, LogLevel.Warning, "action=\"{Action}\" outcome={Outcome} error=\"{Error}\" omitted={Count}")]
+    private static partial void Omitted(ILogger logger, string action, string outcome, string error, long count);
 }

@@ -9,6 +9,9 @@ internal interface IClientSocket
     (EndPoint? Remote, EndPoint? Local) EndPoints { get; }
     bool IsSecure { get; }
 
+    /// <summary>The user that the client's verified certificate names, if certificates log clients in.</summary>
+    string? CertificateUser => null;
+
     /// <summary>The file descriptor, or -1 if there is none.</summary>
     int Descriptor => -1;
 

@@ -43,6 +43,9 @@ internal sealed class TlsSession : IDisposable
     /// <summary>What the other side has shown.</summary>
     public X509Certificate2? Shown { get; private set; }
 
+    /// <inheritdoc cref="IClientSocket.CertificateUser"/>
+    public string? UserName { get; set; }
+
     /// <summary>Goes on with the handshake as far as there is something to read; false until it is over.</summary>
     /// <exception cref="AuthenticationException">The other side speaks no TLS, or was refused, or refuses.</exception>
     public bool Greet(Func<SslStream, Task> begin)

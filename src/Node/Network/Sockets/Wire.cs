@@ -9,6 +9,9 @@ internal sealed class Wire(Socket socket, TlsSession? tls = null) : IDisposable
 
     public bool IsSecure => tls is not null;
 
+    /// <inheritdoc cref="IClientSocket.CertificateUser"/>
+    public string? CertificateUser => tls?.UserName;
+
     /// <summary>0 at the end.</summary>
     public int Receive(Memory<byte> into, out SocketError error) => tls is null
         ? socket.Receive(into.Span, SocketFlags.None, out error)

@@ -15,6 +15,9 @@ internal sealed class TlsIdentity(SslStreamCertificateContext certificate, X509C
 
     public X509Certificate2 Certificate => certificate.TargetCertificate;
 
+    /// <summary>Of the certificate and the CAs that have signed it.</summary>
+    public X509Certificate2 FirstToExpire => field ??= FindFirstToExpire();
+
     /// <summary>For who was connected to. A certificate that is not taken is noted in the session, and whoever made it
     /// says so to the other side before anything else is exchanged: a handshake that breaks off tells nobody why.
     /// </summary>
@@ -61,10 +64,23 @@ internal sealed class TlsIdentity(SslStreamCertificateContext certificate, X509C
     /// <summary>Null when an authority of ours has signed the certificate, else why not.</summary>
     public string? Problem()
     {
-        using var chain = new X509Chain { ChainPolicy = NewPolicy() };
+        using var chain = NewChain();
+        return CertificateValidator.Verify(Certificate, chain);
+    }
+
+    private X509Certificate2 FindFirstToExpire()
+    {
+        using var chain = NewChain();
+        chain.Build(Certificate);
+        return chain.ChainElements.Select(each => each.Certificate).Prepend(Certificate).MinBy(each => each.NotAfter)!;
+    }
+
+    private X509Chain NewChain()
+    {
+        var chain = new X509Chain { ChainPolicy = NewPolicy() };
         foreach (var between in certificate.IntermediateCertificates)
             chain.ChainPolicy.ExtraStore.Add(between);
-        return CertificateValidator.Verify(Certificate, chain);
+        return chain;
     }
 
     private X509ChainPolicy NewPolicy() => CertificateValidator.PolicyOf(authorities);

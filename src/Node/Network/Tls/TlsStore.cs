@@ -100,11 +100,11 @@ public sealed class TlsStore : IAsyncDisposable
 
     private void TellEnd(DateTime now)
     {
-        var until = Current.Certificate.NotAfter.ToUniversalTime();
+        var until = Current.FirstToExpire.NotAfter.ToUniversalTime();
         if (now < _nextNotice || until - now > Notice)
             return;
         _nextNotice = now.AddDays(1);
-        TlsLog.EndsSoon(_log, Current.Certificate.Subject, until);
+        TlsLog.EndsSoon(_log, Current.FirstToExpire.Subject, until);
     }
 
     private void TellLoaded() =>

@@ -28,6 +28,8 @@ public sealed class NodeCounters
     /// <summary>The Raft entries that the node's replicas have applied so far.</summary>
     public Func<long> LogEntries { get; init; } = () => 0;
 
+    public Func<CertificateExpiry> Certificate { get; init; } = () => default;
+
     public Func<EntryCounts> Entry { get; init; } = () => default;
 
     /// <summary>Stores and log segments that are damaged and not repaired yet.</summary>

@@ -147,6 +147,7 @@ public sealed class NodeSampler
             WritesPerSecond = (float)writes,
             StoredBytes = (float)storedBytes,
             DiskBytes = _diskBytes,
+            Certificate = _counters.Certificate(),
             ErrorsPerSecond = Rate(errors - _errorsLast, seconds),
             LogEntriesPerSecond = Rate(logEntries - _logEntriesLast, seconds),
             Storage = _counters.Storage() with

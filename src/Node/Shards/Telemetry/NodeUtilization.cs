@@ -62,5 +62,8 @@ public readonly record struct NodeUtilization(int Node, uint Sequence)
     /// upgrade to 1.6.0 is finalized.</summary>
     public float? UnservedShare { get; init; }
 
+    /// <summary>It is sent only together with <see cref="UnservedShare"/>.</summary>
+    public CertificateExpiry Certificate { get; init; }
+
     public float OpsPerSecond => ReadsPerSecond + WritesPerSecond;
 }

@@ -28,7 +28,7 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
     private const int LoopsShift = 2;
 
     private const int NodeDetailBytes = 1 + (10 * sizeof(float));
-    private const int SharesBytes = 2 * sizeof(float);
+    private const int Version7Bytes = (2 * sizeof(float)) + (2 * sizeof(uint));
     private const int HealthBytes = 1 + sizeof(uint) + sizeof(ulong) + (3 * sizeof(ushort)) + sizeof(float);
 
     public const int NodePartBytes = 68 + NodeDetailBytes + HealthBytes;
@@ -38,7 +38,7 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
     /// cref="DemandDeltas"/>).</summary>
     public const int DemandsMax = 63;
 
-    public const int BlockBytesMax = NodePartBytes + SharesBytes + (DemandsMax * DemandBytes);
+    public const int BlockBytesMax = NodePartBytes + Version7Bytes + (DemandsMax * DemandBytes);
 
     /// <summary>Memory and size are sent in KiB: 32 bits hold 4 TiB.</summary>
     private const int KiB = 1024;
@@ -80,6 +80,8 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
         {
             writer.Single(Node.UnservedShare.GetValueOrDefault());
             writer.Single(Node.Storage.IndexShare);
+            writer.UInt32(Node.Certificate.AtUnixS);
+            writer.UInt32(Node.Certificate.DueUnixS);
         }
         foreach (var demand in Demands)
             EncodeDemand(ref writer, demand);
@@ -112,6 +114,7 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
         {
             var (unserved, index) = (reader.Single(), reader.Single());
             node = node with { UnservedShare = unserved, Storage = node.Storage with { IndexShare = index } };
+            node = node with { Certificate = new(reader.UInt32(), reader.UInt32()) };
         }
         for (var i = 0; i < demands.Length; i++)
             demands[i] = DecodeDemand(ref reader);
@@ -136,7 +139,7 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
     }
 
     private static int BytesOf(byte version, int demands) =>
-        NodePartBytes + (version > VersionBeforeUnserved ? SharesBytes : 0) + (demands * DemandBytes);
+        NodePartBytes + (version > VersionBeforeUnserved ? Version7Bytes : 0) + (demands * DemandBytes);
 
     private static int DemandsIn(ReadOnlySpan<byte> bytes) => bytes[1] & ~(DiskLowFlag | DamagedFlag);
 

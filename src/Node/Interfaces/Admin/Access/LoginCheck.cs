@@ -22,7 +22,7 @@ internal sealed class LoginCheck(UserDirectory users)
         var account = users.Accounts.Find(given.Name) is { IsOn: true } found ? found : null;
         var address = AddressOf(http);
         if (account?.User is { } known && (known.NeedsNoPassword || users.Desk.Knows(known, given.Sha256, address)))
-            return (account, known);
+            return Admit(http, account, known);
         User? user;
         string? error;
         do
@@ -33,7 +33,7 @@ internal sealed class LoginCheck(UserDirectory users)
         // What was checked may have changed meanwhile.
         while (!ReferenceEquals(user, account?.User));
         if (error is null && user!.IsOn)
-            return (account!, user);
+            return Admit(http, account!, user);
         Interlocked.Increment(ref _refused);
         users.Audit.RecordFailedLogin(users.Accounts.Find(given.Name), RequestAudit.AddressOf(http), "admin port");
         Note(http, RefusalKind.Login, "auth", given.Name);
@@ -45,13 +45,21 @@ internal sealed class LoginCheck(UserDirectory users)
         };
     }
 
-    /// <summary>For ACL LOG.</summary>
+    /// <summary>For ACL LOG and the audit log.</summary>
     public void Note(HttpContext http, RefusalKind kind, string about, string user)
     {
         var connection = http.Connection;
+        if (kind != RefusalKind.Login)
+            users.Audit.RecordDenial(user, RequestAudit.AddressOf(http), kind, about);
         users.Log.Add(kind, "toplevel", about, user, () =>
             $"addr={connection.RemoteIpAddress}:{connection.RemotePort} "
             + $"laddr={connection.LocalIpAddress}:{connection.LocalPort} name=admin-api");
+    }
+
+    private (Account, User) Admit(HttpContext http, Account account, User proven)
+    {
+        users.Audit.RecordLogin(account, RequestAudit.AddressOf(http), "admin port");
+        return (account, proven);
     }
 
     /// <summary>Written as for the client ports, so that both count the same tries.</summary>

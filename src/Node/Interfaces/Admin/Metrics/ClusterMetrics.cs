@@ -81,6 +81,13 @@ internal static class ClusterMetrics
         Each(set.Gauge("node_request_seconds_p99",
             "99th percentile of request latency over the last second."), reading,
             known => known.Utilization.RequestMicrosP99 / 1e6);
+        set.Gauge("node_certificate_expiry_timestamp_seconds",
+            "When the node's TLS certificate, or a CA that has signed it, expires. Only nodes with TLS report it.");
+        foreach (var node in reading.View.Nodes)
+        {
+            if (reading.Known(node.Number)?.Utilization.Certificate is { AtUnixS: > 0 and var expiry })
+                set.Sample(expiry, ("node", node.Name));
+        }
     }
 
     private static void Each(MetricSet family, ClusterReading reading, Func<KnownNode, double> value)

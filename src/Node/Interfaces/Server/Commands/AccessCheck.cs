@@ -69,10 +69,15 @@ internal static class AccessCheck
             ? (refusal.Inner ?? spec).Name : Encoding.Latin1.GetString(arguments[refusal.Index]);
 
     public static void Note(
-        ConnectionSession session, RefusalKind kind, string about, string user, string? context = null) =>
-        session.Server.Users.Log.Add(
+        ConnectionSession session, RefusalKind kind, string about, string user, string? context = null)
+    {
+        var users = session.Server.Users;
+        if (kind != RefusalKind.Login)
+            users.Audit.RecordDenial(user, session.Remote, kind, about);
+        users.Log.Add(
             kind, context ?? (session.Transaction.IsOpen ? "multi" : "toplevel"), about, user,
             () => ClientCommands.Describe(session).TrimEnd());
+    }
 
     private static void Note(ConnectionSession session, Refusal refusal, CommandSpec spec, ArgumentList arguments) =>
         Note(session, refusal.Kind, SubjectOf(refusal, spec, arguments), session.Account!.Name);

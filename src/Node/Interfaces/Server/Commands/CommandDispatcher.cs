@@ -116,8 +116,11 @@ internal static class CommandDispatcher
             return RespErrorText.WrongArity(spec.Name);
         if (session.Server.Users.StaleError is { } stale && ReliesOnMetadata(found, spec))
             return stale;
-        if (session.Account is not { } account)
-            return spec.Has(CommandFlags.NoAuthentication) ? null : RespErrorText.NoAuthentication;
+        if ((session.Account ?? LoginCommands.LogInByCertificate(session)) is not { } account)
+        {
+            return spec.Has(CommandFlags.NoAuthentication) ? null
+                : session.CertificateUser is null ? RespErrorText.NoAuthentication : ConnectionSession.UsersUnknown;
+        }
         if (session.Server.IsSuspended && UsesData(spec))
             return Suspended;
         if (session.Server.Gate.Reason is not null && UsesData(spec))

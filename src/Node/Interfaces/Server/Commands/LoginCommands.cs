@@ -24,6 +24,29 @@ internal static class LoginCommands
         Row("auth", -2, Flags, Auth, "Log in"),
     ];
 
+    /// <summary>Returns the session's account. As in Valkey, a client whose certificate names no enabled user is treated
+    /// like one without a certificate. A node that has just started may not know the user yet, and decides later.
+    /// </summary>
+    public static Account? LogInByCertificate(ConnectionSession session)
+    {
+        var users = session.Server.Users;
+        var isCurrent = users.IsCurrent;
+        if (session.CertificateUser is not { } name)
+            return session.Account;
+        if (users.Accounts.Find(name) is { IsOn: true } account)
+        {
+            (session.Account, session.CertificateUser) = (account, null);
+            users.Audit.RecordLogin(account, session.Remote, "certificate");
+        }
+        else if (isCurrent || session.IsAuthenticated)
+        {
+            session.CertificateUser = null;
+            var entry = new AuditEntry(name, session.Remote, "login", "certificate", IsChange: false);
+            users.Audit.Record(entry, AuditOutcome.Denied);
+        }
+        return session.Account;
+    }
+
     private static void Auth(ConnectionSession session, ClientRequest request)
     {
         var arguments = request.Arguments;
@@ -147,6 +170,8 @@ internal static class LoginCommands
 
         void Finish()
         {
+            session.CertificateUser = null;
+            users.Audit.RecordLogin(account!, session.Remote, "client port");
             // Subscriptions from before the login must be allowed for the new user too.
             session.FollowUser();
             finish();
