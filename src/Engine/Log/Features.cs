@@ -69,9 +69,6 @@ public static class Features
     public static Feature LimitedReadCounts { get; } = new(
         CommandLevel.Release15, "XGROUP limits ENTRIESREAD to the number of entries that were added to the stream.");
 
-    public static Feature CoalescedScriptWrites { get; } = new(
-        CommandLevel.Release13, "A script may rewrite more than 2 GiB by changing the same values repeatedly.");
-
     public static Feature LeadersNearClients { get; } = new(
         CommandLevel.Release13, "Leaders move to the node whose standalone port receives their requests.");
 
