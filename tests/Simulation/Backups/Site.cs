@@ -56,9 +56,9 @@ internal sealed class Site
     /// <summary>The nodes of this site cannot reach any object store.</summary>
     public bool IsCutOff { get; set; }
 
-    /// <summary>The newest that a running node knows.</summary>
-    public RoleRecord Role => Cluster.Alive.Select(node => RoleRecord.Of(node.Core!.Meta.State.Cluster))
-        .MaxBy(role => role.Version) ?? RoleRecord.Initial;
+    /// <summary>The newest that any node has shown, so a standby whose nodes are all down stays one.</summary>
+    public RoleRecord Role => field = Cluster.Alive.Select(node => RoleRecord.Of(node.Core!.Meta.State.Cluster))
+        .Append(field ?? RoleRecord.Initial).MaxBy(role => role.Version)!;
 
     public bool HasOpenGate => Cluster.Alive.Any(node => node.Core!.Roles.ClosedBecause is null);
 
