@@ -41,6 +41,8 @@ public sealed class MetricsPageTests
             cluster.Tenants.Report("shop", served: 100, bytes: 2 * second);
             cluster.PassSecond(_ => 100, coresPerOp: 0.001f);
         }
+        cluster.PassSecond([.. cluster.Telemetry.Nodes()
+            .Select(node => node.Utilization with { Certificate = new(uint.MaxValue, uint.MaxValue) })]);
         cluster.Pass(15, heard: [1, 2, 3]);
         cluster.Decide();
         cluster.Foresee(1, outlook => outlook with { BreachMsP50 = cluster.WallMs + 60_000 });

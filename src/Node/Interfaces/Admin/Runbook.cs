@@ -123,8 +123,8 @@ internal static class Runbook
         Entry("certificateExpiry", "A TLS certificate is about to expire",
             "The node's certificate, or a CA that has signed it, has less than 14 days and less than a quarter of its "
             + "lifetime left. Once it has expired, new TLS connections to the node fail.",
-            "Replace the node's certificate and key, and add a new CA to `tls-ca-file` everywhere before that. The node "
-            + "reloads the files without a restart."),
+            "Replace the node's certificate and key, and add a new CA to `tls-ca-file` everywhere before that. The "
+            + "node reloads the files without a restart."),
         Entry("slowDisk", "A disk is much slower than the others",
             "The node's log syncs have been several times slower than those of the other nodes for 10 s. The balancer "
             + "moves its leaders away, and returns them when the disk has recovered.",

@@ -84,8 +84,8 @@ internal sealed partial class AuditLog(ILogger logger)
     {
         if (!IncludesAccesses)
             return;
-        var entry = new AuditEntry(user, address, $"access {kind.ToString().ToLowerInvariant()}", name, IsChange: false);
-        Record(entry, AuditOutcome.Denied, "NOPERM");
+        var action = $"access {kind.ToString().ToLowerInvariant()}";
+        Record(new AuditEntry(user, address, action, name, IsChange: false), AuditOutcome.Denied, "NOPERM");
     }
 
     /// <summary>Returns the next change for the cluster's event log, or null.</summary>

@@ -1,7 +1,7 @@
 namespace ShardStore.Node.Shards.Telemetry;
 
-/// <summary>When the first certificate in the chain of a node's own certificate expires. Both times are in Unix seconds,
-/// and 0 for a node without TLS.</summary>
+/// <summary>When the first certificate in the chain of a node's own certificate expires. Both times are in Unix
+/// seconds, and 0 for a node without TLS.</summary>
 /// <param name="AtUnixS">The end of its validity.</param>
 /// <param name="DueUnixS">From this time on, an operator must be warned.</param>
 public readonly record struct CertificateExpiry(uint AtUnixS, uint DueUnixS)

@@ -9,7 +9,7 @@ const OTHERS_SHOWN = 3;
 /** @param {Api.ClusterView} cluster
  * @param {boolean} isDetailed Other pages than the overview show one line, and only if something is wrong. */
 export function showHealth(cluster, isDetailed) {
-  const [worst, ...others] = cluster.problems;
+  const [worst, ...others] = cluster.problems ?? [];
   const [kind, verdict] = verdictOf(cluster);
   const summary = worst?.summary ?? (cluster.reasons.join('; ') || 'All nodes are up, and all shards are serving.');
   if (!isDetailed) {

@@ -24,9 +24,9 @@ internal static class LoginCommands
         Row("auth", -2, Flags, Auth, "Log in"),
     ];
 
-    /// <summary>Returns the session's account. As in Valkey, a client whose certificate names no enabled user is treated
-    /// like one without a certificate. A node that has just started may not know the user yet, and decides later.
-    /// </summary>
+    /// <summary>Returns the session's account. As in Valkey, a client whose certificate names no enabled user is
+    /// treated like one without a certificate. A node that has just started may not know the user yet, and decides
+    /// later.</summary>
     public static Account? LogInByCertificate(ConnectionSession session)
     {
         var users = session.Server.Users;

@@ -61,7 +61,7 @@ const dateAndTime = unixMs => `${new Date(unixMs).toISOString().slice(0, 10)} ${
 /** @param {import('../panels.js').State} state */
 function showInstructions({ cluster }) {
   show('instructions',
-    cluster.problems.some(problem => problem.kind === 'shardWithoutMajority')
+    cluster.problems?.some(problem => problem.kind === 'shardWithoutMajority')
       ? element('p', { class: 'problem' }, 'A backup cannot finish while shards are unavailable.') : null,
     element('p', {}, 'A repository is a directory that all nodes mount, or s3://BUCKET/PREFIX.'),
     element('pre', {}, `shardstore ctl backup start --admin ${location.origin} --to REPOSITORY\n`
