@@ -45,7 +45,8 @@ public sealed class StockConsumerTests
             var writing = WriteAsync(client, round);
             await Waiting.UntilAsync(() => python.Output.Length > 0, s_patience, () => python.Errors);
             await cluster.KillAsync(1 + (round % 2));
-            await writing;
+            if (await Record.ExceptionAsync(() => writing) is { } failure)
+                Assert.Fail($"round {round}: {failure.Message}\n{cluster.Errors()}");
             cluster.Start(1 + (round % 2));
             await cluster.WaitReadyAsync();
             if (round == Rounds - 1)
