@@ -8,6 +8,9 @@ namespace ShardStore.Cluster.Tests.Docs;
 [Trait("Category", Categories.Processes)]
 public sealed class DocumentedCommandRunTests : IAsyncLifetime
 {
+    /// <summary>Its commands need two clusters, which <see cref="Recovery.StandbyClusterTests"/> has.</summary>
+    private const string StandbyPage = "standby.md";
+
     /// <summary>What only a cluster with a past has, and a model that is on trial already: a word of the answer.
     /// </summary>
     private static readonly Dictionary<string, string> Refusals = new()
@@ -58,9 +61,12 @@ public sealed class DocumentedCommandRunTests : IAsyncLifetime
     public async Task Each_command_for_a_cluster_runs_as_it_is_shown()
     {
         var lines = DocPages.Paths
-            .Where(page => Path.GetFileName(page) is not (TenantPageTests.Page or Changes.ChangePageTests.Page))
+            .Where(page => Path.GetFileName(page)
+                is not (TenantPageTests.Page or Changes.ChangePageTests.Page or StandbyPage))
             .SelectMany(page => DocPages.Lines(File.ReadAllText(page))).Distinct().ToArray();
         Assert.True(lines.Length > 30, $"{lines.Length} are found");
+        // An example's address belongs to somebody else, so no command may be sent there.
+        Assert.DoesNotContain(lines, line => line.Contains("--admin ", StringComparison.Ordinal));
         await Waiting.UntilAsync(
             async () => (await RunAsync("shardstore ctl recommendations")).ExitCode == 0, LiveCluster.ReadyTimeout,
             () => "the controller does not decide");

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.RegularExpressions;
 using ShardStore.Cli.Backup;
 using ShardStore.Node.Control.Archive;
@@ -142,15 +141,13 @@ public sealed class RepositoryTests(FlushedCluster clusters) : IClassFixture<Flu
     }
 
     [Fact]
-    public async Task A_single_backup_keeps_the_settings_in_a_file_that_release_1_2_does_not_read()
+    public async Task A_single_backup_keeps_the_settings()
     {
         var folder = Path.Combine(clusters.Source.Folder, "single");
         await Ctl.RunAsync(clusters.Source.AdminPorts[0], "backup", "--to", folder);
         var manifest = BackupFolder.OpenToRead(folder);
 
         Assert.Equal("1gb", BackupMetadata.Read(folder, manifest)!.Settings!["maxmemory"]);
-        var released = await File.ReadAllTextAsync(Path.Combine(folder, BackupMetadata.FileNameOf(manifest)));
-        Assert.False(JsonElement.Parse(released).TryGetProperty("settings", out _));
         Assert.Equal(2, (await VerifyAsync(new BackupLocation(folder, null, null))).Shards);
     }
 

@@ -94,7 +94,7 @@ public sealed class OrderGroupTests
     [Fact]
     public async Task Five_voters_do_not_acknowledge_what_only_two_have_while_a_third_receives_a_snapshot()
     {
-        await using var trial = new OrderTrial(founders: 3, others: 2);
+        await using var trial = new OrderTrial(founders: 3, others: 2, electionMs: 1_000);
         await trial.AddVoterAsync(4);
         await trial.AddVoterAsync(5);
         var leader = await trial.LeaderAsync();

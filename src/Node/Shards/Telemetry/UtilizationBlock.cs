@@ -28,7 +28,7 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
     private const int LoopsShift = 2;
 
     private const int NodeDetailBytes = 1 + (10 * sizeof(float));
-    private const int Version7Bytes = (2 * sizeof(float)) + (2 * sizeof(uint));
+    private const int AppendedBytes = (2 * sizeof(float)) + (2 * sizeof(uint));
     private const int HealthBytes = 1 + sizeof(uint) + sizeof(ulong) + (3 * sizeof(ushort)) + sizeof(float);
 
     public const int NodePartBytes = 68 + NodeDetailBytes + HealthBytes;
@@ -38,7 +38,7 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
     /// cref="DemandDeltas"/>).</summary>
     public const int DemandsMax = 63;
 
-    public const int BlockBytesMax = NodePartBytes + Version7Bytes + (DemandsMax * DemandBytes);
+    public const int BlockBytesMax = NodePartBytes + AppendedBytes + (DemandsMax * DemandBytes);
 
     /// <summary>Memory and size are sent in KiB: 32 bits hold 4 TiB.</summary>
     private const int KiB = 1024;
@@ -139,7 +139,7 @@ public sealed record UtilizationBlock(NodeUtilization Node, uint AgeMs, ShardDem
     }
 
     private static int BytesOf(byte version, int demands) =>
-        NodePartBytes + (version > VersionBeforeUnserved ? Version7Bytes : 0) + (demands * DemandBytes);
+        NodePartBytes + (version > VersionBeforeUnserved ? AppendedBytes : 0) + (demands * DemandBytes);
 
     private static int DemandsIn(ReadOnlySpan<byte> bytes) => bytes[1] & ~(DiskLowFlag | DamagedFlag);
 
