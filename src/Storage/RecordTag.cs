@@ -5,6 +5,9 @@ namespace ShardStore.Storage;
 /// as in the releases that had no tags.</summary>
 public static class RecordTag
 {
+    /// <summary>Releases before 1.5.0 would misread a record with this tag or a higher one.</summary>
+    public const byte LongValuesMin = 8;
+
     private const int Shift = 56;
 
     public static byte Of(ulong sequence) => (byte)(sequence >> Shift);

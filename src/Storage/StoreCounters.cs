@@ -5,6 +5,12 @@ namespace ShardStore.Storage;
 internal record struct StoreCounters(
     long KeyCount, long ExpiringCount, long RecordCount, long LiveBytes, ulong ContentHash)
 {
+    /// <summary>The store has held a record that releases before 1.2.0 would misread.</summary>
+    public bool HasCollections { get; set; }
+
+    /// <summary>The store has held a record with a tag from <see cref="RecordTag.LongValuesMin"/> on.</summary>
+    public bool HasLongValues { get; set; }
+
     /// <summary>The counts of the databases from 1 on, by their stored numbers. Null until one of them has a key.
     /// </summary>
     public KeyCounts[]? Numbered { get; set; }
@@ -25,6 +31,8 @@ internal record struct StoreCounters(
     public void Add(in RecordStamp stamp, uint crc, int keyBytes, int valueBytes)
     {
         Count(stamp, 1, keyBytes + (long)valueBytes);
+        HasCollections |= RecordTag.Of(stamp.Sequence) != 0 || stamp.Space > KeySpace.Session;
+        HasLongValues |= RecordTag.Of(stamp.Sequence) >= RecordTag.LongValuesMin;
         ContentHash += RecordHash.Share(stamp, crc, keyBytes, valueBytes);
     }
 

@@ -29,7 +29,7 @@ public sealed class LongValueTests
             _ = (plain.Expire(), paged.Expire());
             _ = (plainTags.Add(TagOf(plain, s_keys[0])), pagedTags.Add(TagOf(paged, s_keys[0])));
         }
-        Assert.InRange(plainTags.Max(), 0, Math.Min((byte)KeyType.HashWithLongValues, (byte)KeyType.PagedString) - 1);
+        Assert.InRange(plainTags.Max(), 0, RecordTag.LongValuesMin - 1);
         Assert.Contains((byte)(isHash ? KeyType.HashWithLongValues : KeyType.PagedString), pagedTags);
         Assert.True(paged.AreEqual);
         paged.Write([.. s_keys.Select(key => $"del {key}")]);

@@ -10,13 +10,22 @@ namespace ShardStore.Storage.Checkpoints;
 /// On disk: magic u32, version u8, fields little-endian in the order of <see cref="Write"/>, CRC32C u32.</summary>
 internal sealed record CheckpointManifest
 {
-    private const byte Version = 5;
+    public const byte Version = 1;
 
-    /// <summary>Appends the counts and the map of the databases.</summary>
+    /// <summary>The same layout. It keeps an older release from restoring collections as if they were strings.
+    /// </summary>
+    private const byte CollectionsVersion = 2;
+
+    /// <summary>Appends the counts and the map of the databases, once the store has used another one than 0.</summary>
     private const byte DatabasesVersion = 3;
 
-    /// <summary>Also appends the <see cref="DeletionHistory"/> and the sizes of the databases.</summary>
+    /// <summary>Also appends the <see cref="DeletionHistory"/>, once that has been started, and the sizes of the
+    /// databases if they are known.</summary>
     private const byte DeletionsVersion = 4;
+
+    /// <summary>The same layout. It keeps an older release from misreading paged strings and the long values of hashes
+    /// in a backup.</summary>
+    private const byte LongValuesVersion = 5;
 
     /// <summary>FASTER's addresses have 48 bits.</summary>
     private const long AddressMax = (1L << 48) - 1;
@@ -60,7 +69,10 @@ internal sealed record CheckpointManifest
         using MemoryStream bytes = new();
         using BinaryWriter writer = new(bytes, Encoding.UTF8);
         writer.Write(Magic);
-        writer.Write(Version);
+        bool hasDatabases = Counters.Numbered is not null || Map is not null;
+        byte version = Counters.HasLongValues ? LongValuesVersion : Deletions.Length > 0 ? DeletionsVersion
+            : hasDatabases ? DatabasesVersion : Counters.HasCollections ? CollectionsVersion : Version;
+        writer.Write(version);
         writer.Write(Number);
         writer.Write(Generation);
         writer.Write(Token.ToByteArray());
@@ -76,11 +88,15 @@ internal sealed record CheckpointManifest
         writer.Write(PageCrcs.Length);
         foreach (uint crc in PageCrcs)
             writer.Write(crc);
-        WriteDatabases(writer);
-        writer.Write(Deletions.Length);
-        writer.Write(Deletions);
-        writer.Write(DatabaseBytes is not null);
-        Array.ForEach(DatabaseBytes ?? [], writer.Write);
+        if (version >= DatabasesVersion)
+            WriteDatabases(writer);
+        if (version >= DeletionsVersion)
+        {
+            writer.Write(Deletions.Length);
+            writer.Write(Deletions);
+            writer.Write(DatabaseBytes is not null);
+            Array.ForEach(DatabaseBytes ?? [], writer.Write);
+        }
         writer.Flush();
         writer.Write(Crc32C.Compute(bytes.GetBuffer().AsSpan(0, (int)bytes.Length)));
         writer.Flush();
@@ -112,7 +128,11 @@ internal sealed record CheckpointManifest
             Generation = reader.ReadUInt64(),
             Token = ReadGuid(reader),
             State = ReadState(reader),
-            Counters = ReadCounters(reader),
+            Counters = ReadCounters(reader) with
+            {
+                HasCollections = bytes[sizeof(uint)] >= CollectionsVersion,
+                HasLongValues = bytes[sizeof(uint)] >= LongValuesVersion,
+            },
             PageBytes = reader.ReadInt32(),
             SegmentBytes = reader.ReadInt64(),
             IndexBytes = reader.ReadInt64(),
@@ -139,10 +159,10 @@ internal sealed record CheckpointManifest
         uint expected = Crc32C.Compute(bytes.AsSpan(0, bytes.Length - CrcBytes));
         if (found != expected)
             throw new StorageCorruptException(file, bytes.Length - CrcBytes, $"CRC32C {expected:x8}, found {found:x8}");
-        if (bytes[sizeof(uint)] is < 1 or > Version)
+        if (bytes[sizeof(uint)] is < Version or > LongValuesVersion)
         {
             throw new IOException($"{file}: checkpoint manifest version {bytes[sizeof(uint)]}, this node reads "
-                + $"version 1 to {Version}");
+                + $"version {Version} to {LongValuesVersion}");
         }
     }
 

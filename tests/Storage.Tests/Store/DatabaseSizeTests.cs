@@ -34,6 +34,7 @@ public sealed class DatabaseSizeTests : StoreTestBase
     {
         using (IKeyValueStore store = _engine.Create(PathOf("a")))
         {
+            store.Deletions.Start();
             Write(store, 300);
             store.Swap(0, 2, 2);
             store.Checkpoint(1);

@@ -63,6 +63,20 @@ public sealed class StoreCorruptionTests : IDisposable
     }
 
     [Fact]
+    public void A_store_that_has_held_a_paged_string_keeps_a_manifest_that_older_releases_refuse()
+    {
+        Assert.Equal(1, File.ReadAllBytes(_manifest)[4]);
+        for (ulong index = 2; index <= 3; index++)
+        {
+            using IKeyValueStore store = _engine.Open(_store, out _);
+            byte tag = index == 2 ? RecordTag.LongValuesMin : default;
+            store.Put(KeySpace.User, "k"u8, [0], 0, RecordTag.Add(tag, index));
+            store.Checkpoint(index);
+        }
+        Assert.All(Directory.GetFiles(_store, "manifest-*"), file => Assert.Equal(5, File.ReadAllBytes(file)[4]));
+    }
+
+    [Fact]
     public void A_flipped_bit_behind_the_stores_back_is_found_when_the_record_is_read()
     {
         FasterStoreEngine engine = new(new StoreOptions { MemoryBytes = 2 << 20 });
