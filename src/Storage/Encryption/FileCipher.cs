@@ -57,6 +57,9 @@ internal sealed class FileCipher : IDisposable
     /// <summary>Encrypts whole blocks in place.</summary>
     public void Encrypt(long offset, Span<byte> bytes) => Transform(offset, bytes, encrypts: true);
 
+    /// <summary>Decrypts whole blocks in place.</summary>
+    public void Decrypt(long offset, Span<byte> bytes) => Transform(offset, bytes, encrypts: false);
+
     /// <summary>Returns fewer bytes only at the end of the file.</summary>
     public int Read<TFile>(TFile file, long offset, Span<byte> into) where TFile : IStoredBytes
     {

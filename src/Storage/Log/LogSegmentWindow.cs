@@ -16,6 +16,8 @@ internal sealed class LogSegmentWindow(IFile file)
 
     public long Length { get; } = file.Length;
 
+    public FileCipher? Cipher => (file as EncryptedFile)?.Cipher;
+
     public bool IsEncrypted => file is EncryptedFile;
 
     /// <summary>Shows the bytes that the disk has, without decrypting them.</summary>

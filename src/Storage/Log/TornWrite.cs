@@ -24,7 +24,11 @@ internal readonly struct TornWrite(LogSegmentWindow window, long start, ulong sa
         if (bodyStart > window.Length)
             return true;
         if (!LogFormat.TryReadBatchHeader(window.At(start, LogFormat.BatchHeaderBytes), salt, out var header))
-            return MayBeUnwritten(start, bodyStart);
+        {
+            // Ciphertext may begin with a zero by chance, and an invalid header has no count to rule that out.
+            return MayBeUnwritten(start, bodyStart, zerosMin: window.IsEncrypted ? 2 : 1)
+                || (window.Cipher is { } cipher && LacksOneByte(cipher));
+        }
         if (header.Sequence != sequence)
             return false;
         if (bodyStart + header.BodyBytes > window.Length)
@@ -33,7 +37,28 @@ internal readonly struct TornWrite(LogSegmentWindow window, long start, ulong sa
             && LogFormat.CountNonZero(_stored.At(bodyStart, header.BodyBytes)) >= header.NonZeroBytes)
             return false;
         var (from, to) = FirstInvalidRecord(window.At(bodyStart, header.BodyBytes), sequence);
-        return MayBeUnwritten((bodyStart + from) & -_blockBytes, (bodyStart + to + _blockBytes - 1) & -_blockBytes);
+        return MayBeUnwritten(
+            (bodyStart + from) & -_blockBytes, (bodyStart + to + _blockBytes - 1) & -_blockBytes, zerosMin: 1);
+    }
+
+    /// <summary>Whether another byte in place of a zero at the beginning of a block makes the header valid.</summary>
+    private bool LacksOneByte(FileCipher cipher)
+    {
+        var stored = _stored.At(start, LogFormat.BatchHeaderBytes);
+        Span<byte> header = stackalloc byte[LogFormat.BatchHeaderBytes];
+        for (var at = 0; at < header.Length; at += _blockBytes)
+        {
+            var beginsWrite = at == 0 || (start + at) % SectorBytes == 0;
+            for (var value = 1; beginsWrite && stored[at] == 0 && value <= byte.MaxValue; value++)
+            {
+                stored.CopyTo(header);
+                header[at] = (byte)value;
+                cipher.Decrypt(start, header);
+                if (LogFormat.TryReadBatchHeader(header, salt, out _))
+                    return true;
+            }
+        }
+        return false;
     }
 
     private (long From, long To) FirstInvalidRecord(ReadOnlySpan<byte> body, ulong sequence)
@@ -46,15 +71,14 @@ internal readonly struct TornWrite(LogSegmentWindow window, long start, ulong sa
         return (at, Math.Min(body.Length, at + LogFormat.RecordHeaderBytes + claimed));
     }
 
-    private bool MayBeUnwritten(long from, long to)
+    private bool MayBeUnwritten(long from, long to, int zerosMin)
     {
         for (var sector = from & -SectorBytes; sector < to; sector += SectorBytes)
         {
             var first = Math.Max(sector, start);
             var bytes = _stored.At(first, (int)(sector + SectorBytes - first));
-            // Ciphertext may begin with a zero by chance, so only whole blocks count there.
-            var written = bytes.IndexOfAnyExcept((byte)0) & -_blockBytes;
-            if (written < 0 || first + written > Math.Max(from, first)
+            var written = bytes.IndexOfAnyExcept((byte)0);
+            if (written < 0 || (written >= zerosMin && first + written > Math.Max(from, first))
                 || first + bytes.LastIndexOfAnyExcept((byte)0) + 1 < Math.Min(to, first + bytes.Length))
                 return true;
         }

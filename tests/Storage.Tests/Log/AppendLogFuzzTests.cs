@@ -43,6 +43,24 @@ public sealed class AppendLogFuzzTests(ITestOutputHelper output)
         Assert.True(refused > runs / 2, $"only {refused} of {runs} were refused");
     }
 
+    [Fact]
+    public void An_encrypted_batch_whose_first_bytes_were_not_written_is_discarded() =>
+        Assert.All(Enumerable.Range(1, FileCipher.BlockBytes), unwritten =>
+        {
+            var (files, batch) = (new FaultyFileSystem(), new LogBatch());
+            var encrypted = EncryptedFileSystem.Over(files, EncryptionKey.Generate());
+            new LogWorkload(new Random(1), streams: 1).Draw(batch, new LogModel());
+            using (var log = AppendLog.Open(encrypted, "/log", Options))
+                log.Commit(batch);
+            var first = files.Files.Single().Bytes.AsSpan(FileCipher.HeaderBytes + LogFormat.SegmentHeaderBytes);
+            // A byte that was zero anyway is not missing.
+            var isTorn = first[..unwritten].ContainsAnyExcept((byte)0);
+            first[..unwritten].Clear();
+
+            using var reopened = AppendLog.Open(encrypted, "/log", Options);
+            Assert.Equal(isTorn, LogModel.Describe(reopened) == new LogModel().Describe());
+        });
+
     // True when the damage was refused.
     private static bool FlipOne(int seed)
     {
