@@ -1,7 +1,7 @@
 # Build:        docker build -t shardstore .
 # One node:     docker run -p 127.0.0.1:6379:6379 shardstore
 # Three nodes:  docker compose up -d --wait
-FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+FROM mcr.microsoft.com/dotnet/sdk:11.0 AS build
 WORKDIR /source
 COPY Directory.Build.props Directory.Packages.props global.json ./
 COPY src/Package.props src/
@@ -23,7 +23,7 @@ RUN --mount=type=cache,target=/root/.nuget/packages \
     dotnet publish src/Cli -c Release -o /app --no-restore -p:UseAppHost=false -p:RunAnalyzers=false \
     -p:Precompile="$PRECOMPILE"
 
-FROM mcr.microsoft.com/dotnet/aspnet:10.0
+FROM mcr.microsoft.com/dotnet/aspnet:11.0
 # libstdc++: ONNX Runtime. tzdata: time zones of usage profiles. redis-tools: Testcontainers runs redis-cli.
 RUN apt-get update \
  && apt-get install -y --no-install-recommends libstdc++6 redis-tools tzdata \

@@ -11,7 +11,8 @@ internal static class NpmFolder
         if (File.Exists(installed) && await File.ReadAllTextAsync(installed) == wanted)
             return;
         var npm = await ToolProcess.RunAsync(
-            OutsidePrograms.Npm, "ci", "--ignore-scripts", "--no-audit", "--no-fund", "--prefix", folder);
+            OutsidePrograms.Npm, "ci", "--engine-strict", "--ignore-scripts", "--no-audit", "--no-fund",
+            "--prefix", folder);
         npm.Checked();
         await File.WriteAllTextAsync(installed, wanted);
     }

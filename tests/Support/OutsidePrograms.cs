@@ -14,8 +14,8 @@ internal static class OutsidePrograms
     public const string Kubectl = "/usr/bin/kubectl";
     public const string Micromamba = "micromamba";
     public const string Nft = "nft";
-    public const string Node = "/usr/bin/node";
-    public const string Npm = "/usr/bin/npm";
+    public const string Node = "node";
+    public const string Npm = "npm";
     public const string Prlimit = "/usr/bin/prlimit";
     public const string Promtool = "/usr/bin/promtool";
     public const string Python = "/usr/bin/python3";

@@ -3,7 +3,7 @@ var builder = DistributedApplication.CreateBuilder(args);
 // Add .WithNodes(3) for a cluster.
 var store = builder.AddShardStore("store").WithDataVolume();
 
-builder.AddProject<Projects.Web>("web")
+builder.AddDotnetProject("web", "../Web/Web.csproj")
     .WithHttpEndpoint()
     .WithHttpHealthCheck("/")
     .WithReference(store)

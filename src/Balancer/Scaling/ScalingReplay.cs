@@ -110,7 +110,7 @@ internal sealed class ScalingReplay
             var known = _demand.HistorySteps + step;
             var demand = new NodeDemand(
                 forecasts[step] with { AgeSeconds = forecasts[step].AgeSeconds + (within * _demand.TickSeconds) },
-                LastLoad(tick), means[Math.Max(0, known - lookBack)..known].Max());
+                LastLoad(tick), means.AsSpan(Math.Max(0, known - lookBack)..known).Max());
             var input = new ScaleInput(demand, nodes, _leadTicks * _demand.TickSeconds, _policy);
             return new ScalePlanner(input).Target().Nodes;
         });

@@ -1,10 +1,13 @@
 using System.Net;
 using DnsClient;
 using DnsClient.Protocol;
+using DnsResponseCode = DnsClient.DnsResponseCode;
+using SrvRecord = DnsClient.Protocol.SrvRecord;
 
 namespace ShardStore.Discovery;
 
-/// <summary>Asks name servers what .NET's own resolver cannot ask, or not there.</summary>
+/// <summary>Queries SRV records, and addresses from a given server. <see cref="DnsResolver"/> always waits 3 s for a
+/// server, which is longer than a whole lookup may take, so it could not recover from a lost packet.</summary>
 internal static class NameServers
 {
     /// <summary>A question that is lost is repeated once within the patience of who asks.</summary>

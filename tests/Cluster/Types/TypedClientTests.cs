@@ -1,5 +1,4 @@
 using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
 using ShardStore.Client;
 using ShardStore.Cluster.Tests.Clients;
 
@@ -39,7 +38,7 @@ public sealed class TypedClientTests(ThreeNodes nodes) : IDisposable
     public async Task Documents()
     {
         var json = _client.Json("typed:json");
-        var numbers = (JsonTypeInfo<long[]>)JsonSerializerOptions.Default.GetTypeInfo(typeof(long[]));
+        var numbers = JsonSerializerOptions.Default.GetTypeInfo<long[]>();
         Assert.Empty(await json.QueryAsync("$", numbers));
         await Returns(true, json.SetAsync("$", """{"n":1,"old":true}"""));
         await Returns(false, json.SetAsync("$.n", "2", SetCondition.IfAbsent));

@@ -14,7 +14,7 @@ public sealed class InstalledPackageTests(SharedCluster cluster) : IDisposable
         <Project Sdk="Microsoft.NET.Sdk">
           <PropertyGroup>
             <OutputType>Exe</OutputType>
-            <TargetFramework>net10.0</TargetFramework>
+            <TargetFramework>net11.0</TargetFramework>
             <ImplicitUsings>enable</ImplicitUsings>
             <UseAppHost>false</UseAppHost>
           </PropertyGroup>

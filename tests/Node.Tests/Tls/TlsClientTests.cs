@@ -3,8 +3,8 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
-using ShardStore.Node.Network.Sockets;
 using ShardStore.Tests.Redis;
+using TlsSession = ShardStore.Node.Network.Sockets.TlsSession;
 
 namespace ShardStore.Node.Tests.Tls;
 

@@ -99,7 +99,7 @@ public sealed class StateChecker(SimulatedCluster cluster)
             _world.Counters.Count("old leader beside a new one");
             Rivals(group.Id, old.Number, node.Number);
         }
-        if (group.Id == 0 && node.Core!.Meta.State.ActiveMigrations.Any())
+        if (group.Id == 0 && node.Core!.Meta.State.ActiveMigrations.Count > 0)
             _world.Counters.Count("meta leader changed during a move");
         if (group.Id == 0 && node.Core!.Meta.State.Reshards.Active is not null)
             _world.Counters.Count("meta leader changed during a split or merge");

@@ -226,7 +226,7 @@ public sealed class SimulatedClient(SimulatedCluster cluster, History history, O
         if (attempt != _attempt)
             return;
         var mayMove = !Stopping || cluster.Alive.Any(
-            node => node.Core!.Meta.State is var meta && (meta.ActiveMigrations.Any() || meta.Reshards.Active != null));
+            node => node.Core!.Meta.State is { ActiveMigrations.Count: > 0 } or { Reshards.Active: not null });
         if (!mayMove || _world.NowMicros >= untilMicros
             || cluster.Alive.Any(node => RetryWatch.HasMoved(_current!, node)))
             TryElsewhere();

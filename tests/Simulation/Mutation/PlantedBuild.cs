@@ -6,7 +6,7 @@ namespace ShardStore.Simulation.Mutation;
 /// </summary>
 public static class PlantedBuild
 {
-    private const string Output = "bin/Release/net10.0";
+    private const string Output = "bin/Release/net11.0";
     private static readonly string s_folder = $"{DocPages.Root}/artifacts/planted";
 
     private static readonly string[] s_projects =

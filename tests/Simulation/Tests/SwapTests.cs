@@ -76,7 +76,7 @@ public sealed class SwapTests
         _calm.WaitUntil(() => LeaderOf(shard) != 0);
         if (LeaderOf(shard) != node)
             Propose(new StartMigration(MoveKind.LeaderTransfer, shard, LeaderOf(shard), node, "test", 1));
-        _calm.WaitUntil(() => LeaderOf(shard) == node && !MetaLeader.Core!.Meta.State.ActiveMigrations.Any());
+        _calm.WaitUntil(() => LeaderOf(shard) == node && MetaLeader.Core!.Meta.State.ActiveMigrations.Count == 0);
     }
 
     private long Propose(StartMigration move)

@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using ShardStore.Node.Network.Sockets;
+using TlsSession = ShardStore.Node.Network.Sockets.TlsSession;
 
 namespace ShardStore.Node.Network.Tls;
 

@@ -42,7 +42,7 @@ async function poll() {
   showHealth(cluster, isOverview);
   // When a node fails or the user's roles change, no panel waits for its turn.
   const condition = JSON.stringify([roles, cluster.state, cluster.metaLeader, nodes.map(node => node.state)]);
-  for (const panel of panels) panel.update(state, main.hidden || condition !== lastCondition);
+  for (const panel of panels) panel.update(state, Boolean(main.hidden) || condition !== lastCondition);
   lastCondition = condition;
   main.hidden = false;
   markIfOld();
