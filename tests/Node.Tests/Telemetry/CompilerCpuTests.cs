@@ -31,19 +31,19 @@ public sealed class CompilerCpuTests : IDisposable
         var compiler = new CompilerCpu(_proc);
         Assert.Equal(0, compiler.ReadMicros());
         Run(7, ".NET TP Worker", 900);
-        Run(8, ".NET Tiered Com", 10);
+        Run(8, ".NET Tiered JIT", 10);
         Assert.Equal(110_000, compiler.ReadMicros());
-        Run(8, ".NET Tiered Com", 30);
+        Run(8, ".NET Tiered JIT", 30);
         Assert.Equal(310_000, compiler.ReadMicros());
         File.Delete(Path.Combine(_proc, "task", "8", "stat"));
-        Run(9, ".NET Tiered Com", 4);
+        Run(9, ".NET Tiered JIT", 4);
         Assert.Equal(360_000, compiler.ReadMicros());
     }
 
     [Fact]
     public void It_is_no_load_of_a_node()
     {
-        Run(8, ".NET Tiered Com", 99);
+        Run(8, ".NET Tiered JIT", 99);
         var before = (long)Environment.CpuUsage.TotalTime.TotalMicroseconds;
         var read = new ProcessReadings(_proc).Read().CpuMicros;
         Assert.InRange(read + 1_000_000, before, (long)Environment.CpuUsage.TotalTime.TotalMicroseconds);

@@ -7,8 +7,7 @@ namespace ShardStore.Node.Shards.Telemetry;
 /// that lasted, which is far more where the thread waits for a core. For one thread at a time.</summary>
 internal sealed class CompilerCpu(string procDirectory)
 {
-    /// <summary>As the kernel shortens it.</summary>
-    private const string Name = "(.NET Tiered Com) ";
+    private const string Name = "(.NET Tiered JIT) ";
 
     /// <summary>Fields of `stat` behind the name, in proc(5): utime and stime, in hundredths of a second.</summary>
     private const int UserField = 11;
