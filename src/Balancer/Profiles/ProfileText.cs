@@ -19,8 +19,7 @@ internal static class ProfileText
     /// <summary>Minutes after midnight of a time as HH:MM.</summary>
     public static bool TryMinute(string? text, out int minute)
     {
-        var read = TimeOnly.TryParseExact(
-            text, s_times[0], CultureInfo.InvariantCulture, DateTimeStyles.None, out var time);
+        var read = TryClock(text, s_times[..1], out var time);
         minute = read ? (time.Hour * 60) + time.Minute : 0;
         return read;
     }
@@ -49,7 +48,7 @@ internal static class ProfileText
 
         var mark = parts[1].IndexOfAny(['Z', '+', '-']);
         var clock = mark < 0 ? parts[1] : parts[1][..mark];
-        if (!TimeOnly.TryParseExact(clock, s_times, CultureInfo.InvariantCulture, DateTimeStyles.None, out var time))
+        if (!TryClock(clock, s_times, out var time))
         {
             return false;
         }
@@ -80,4 +79,9 @@ internal static class ProfileText
 
         return (mark[0] == '-' ? -60 : 60) * minutes;
     }
+
+    /// <summary>.NET reads 24:00 as 00:00, which would move an event to the start of its day.</summary>
+    private static bool TryClock(string? text, string[] formats, out TimeOnly time) =>
+        TimeOnly.TryParseExact(text, formats, CultureInfo.InvariantCulture, DateTimeStyles.None, out time)
+        && !text.StartsWith("24", StringComparison.Ordinal);
 }

@@ -63,6 +63,7 @@ public class ProfileDocumentTests
     [InlineData("events", "minutes", "0", "$.profiles[0].events[0].minutes", "1 to 43200")]
     [InlineData("events", "minutes", "1.5", "$.profiles[0].events[0].minutes", "wrong type")]
     [InlineData("events", "start", "\"2026-02-30T18:00:00Z\"", "$.profiles[0].events[0].start", "2026-02-30")]
+    [InlineData("events", "start", "\"2027-11-26T24:00\"", "$.profiles[0].events[0].start", "T24:00")]
     [InlineData("events", "start", "\"2026-11-27\"", "$.profiles[0].events[0].start", "2026-11-27")]
     [InlineData("events", "start", "\"2026-11-27T18:00+25:00\"", "$.profiles[0].events[0].start", "+25:00")]
     [InlineData("events", "start", "\"9999-11-27T18:00Z\"", "$.profiles[0].events[0].start", "2199")]
