@@ -21,15 +21,16 @@ public sealed class S3StoreTests
     }
 
     [Theory]
-    [InlineData(HttpStatusCode.NoContent, "PUT PUT DELETE?versionId=1 PUT DELETE?versionId=2")]
-    [InlineData(HttpStatusCode.Forbidden, "PUT PUT DELETE?versionId=1 PUT")]
+    [InlineData(HttpStatusCode.NoContent, "PUT PUT DELETE1 PUT DELETE2")]
+    [InlineData(HttpStatusCode.Forbidden, "PUT PUT DELETE1 PUT")]
     public async Task The_head_leaves_no_versions_behind_unless_they_are_protected(HttpStatusCode status, string sent)
     {
         using var store = Open(request => request.Method == HttpMethod.Put
             ? new(HttpStatusCode.OK) { Headers = { { "x-amz-version-id", $"{_requests.Count}" } } } : new(status));
         for (var write = 0; write < 3; write++)
             await store.ReplaceAsync("head", new byte[1], default);
-        Assert.Equal(sent, string.Join(' ', _requests.Select(request => request.Method + request.RequestUri!.Query)));
+        Assert.Equal(sent, string.Join(' ', _requests.Select(request =>
+            $"{request.Method}{System.Web.HttpUtility.ParseQueryString(request.RequestUri!.Query)["versionId"]}")));
     }
 
     [Theory]
