@@ -7,9 +7,9 @@ public sealed class CtlForecastTests : IAsyncLifetime
 {
     private FakeAdmin _admin = null!;
 
-    public async Task InitializeAsync() => _admin = await FakeAdmin.StartAsync();
+    public async ValueTask InitializeAsync() => _admin = await FakeAdmin.StartAsync();
 
-    public async Task DisposeAsync() => await _admin.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _admin.DisposeAsync();
 
     [Fact]
     public async Task A_forecast_shows_its_band_and_how_good_the_models_were()

@@ -8,9 +8,9 @@ public sealed class CtlOutageTests : IAsyncLifetime
     private readonly TestCluster _cluster = new();
     private AdminBench _bench = null!;
 
-    public async Task InitializeAsync() => _bench = await AdminBench.StartAsync(_cluster.SourceOf(1));
+    public async ValueTask InitializeAsync() => _bench = await AdminBench.StartAsync(_cluster.SourceOf(1));
 
-    public async Task DisposeAsync() => await _bench.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _bench.DisposeAsync();
 
     [Fact]
     public async Task Status_starts_with_the_worst_problem_and_says_what_to_do()

@@ -8,9 +8,9 @@ public sealed class CtlTests : IAsyncLifetime
 {
     private FakeAdmin _admin = null!;
 
-    public async Task InitializeAsync() => _admin = await FakeAdmin.StartAsync();
+    public async ValueTask InitializeAsync() => _admin = await FakeAdmin.StartAsync();
 
-    public async Task DisposeAsync() => await _admin.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _admin.DisposeAsync();
 
     [Theory]
     [InlineData("ok", 0)]

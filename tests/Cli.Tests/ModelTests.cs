@@ -15,9 +15,9 @@ public sealed class ModelTests : IAsyncLifetime
     private readonly string _folder = Directory.CreateTempSubdirectory("shardstore-model-").FullName;
     private FakeAdmin _admin = null!;
 
-    public async Task InitializeAsync() => _admin = await FakeAdmin.StartAsync();
+    public async ValueTask InitializeAsync() => _admin = await FakeAdmin.StartAsync();
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _admin.DisposeAsync();
         Directory.Delete(_folder, recursive: true);

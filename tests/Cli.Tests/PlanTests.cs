@@ -18,14 +18,14 @@ public sealed class PlanTests : IAsyncLifetime
     private readonly TraceFolder _folder = new();
     private AdminBench _bench = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _bench = await AdminBench.StartAsync(_cluster.SourceOf(1));
         _cluster.Pass(300, 0.25f, heard: [1, 2, 3, 4]);
         _cluster.Decide();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _bench.DisposeAsync();
         _folder.Dispose();

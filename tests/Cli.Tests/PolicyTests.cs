@@ -6,13 +6,13 @@ public sealed class PolicyTests : IAsyncLifetime
     private readonly string _file = Path.GetTempFileName();
     private FakeAdmin _admin = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _admin = await FakeAdmin.StartAsync();
         await File.WriteAllTextAsync(_file, """{"format":1,"mode":"reactive"}""");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _admin.DisposeAsync();
         File.Delete(_file);

@@ -16,9 +16,9 @@ public sealed class RunningNodeTests : IAsyncLifetime
     private NodeRuntime _node = null!;
     private AdminBench _bench = null!;
 
-    public async Task InitializeAsync() => await StartAsync();
+    public async ValueTask InitializeAsync() => await StartAsync();
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await StopAsync();
         _directory.Delete(recursive: true);

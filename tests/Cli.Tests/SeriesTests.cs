@@ -17,9 +17,9 @@ public sealed class SeriesTests : IAsyncLifetime
 
     private long NowStep => _cluster.WallMs / 60_000;
 
-    public async Task InitializeAsync() => _bench = await AdminBench.StartAsync(_cluster.SourceOf(1));
+    public async ValueTask InitializeAsync() => _bench = await AdminBench.StartAsync(_cluster.SourceOf(1));
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _bench.DisposeAsync();
         _folder.Dispose();

@@ -18,10 +18,10 @@ public sealed class SlotImportTests : IAsyncLifetime
 
     private long NowS => _cluster.WallMs / 60_000 * 60;
 
-    public async Task InitializeAsync() =>
+    public async ValueTask InitializeAsync() =>
         (_bench, _prometheus) = (await AdminBench.StartAsync(_cluster.SourceOf(1)), await FakeAdmin.StartAsync());
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _bench.DisposeAsync();
         await _prometheus.DisposeAsync();

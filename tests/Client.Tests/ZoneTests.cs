@@ -9,7 +9,7 @@ public sealed class ZoneTests : IAsyncLifetime
 
     private FakeNode Follower { get; } = new();
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         Leader.Answer = Follower.Answer = (command, _) => command[0] == "GET" ? "$1\r\nv\r\n" : "+OK\r\n";
         Leader.WholeMap = Follower.WholeMap = "*2\r\n"
@@ -17,10 +17,10 @@ public sealed class ZoneTests : IAsyncLifetime
             + "*4\r\n+availability-zone\r\n+a\r\n+shardstore-followers\r\n+three two\r\n"
             + $"*3\r\n:0\r\n:0\r\n*4\r\n+127.0.0.1\r\n:{Follower.Address.Port}\r\n+two\r\n"
             + "*2\r\n+availability-zone\r\n+b\r\n";
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Leader.DisposeAsync();
         await Follower.DisposeAsync();

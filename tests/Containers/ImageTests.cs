@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using ShardStore.Tests;
-using Xunit.Abstractions;
 
 namespace ShardStore.Containers.Tests;
 

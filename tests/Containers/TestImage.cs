@@ -18,14 +18,14 @@ public sealed class TestImage : IAsyncLifetime
         return _name;
     }
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         // Testcontainers' reaper is an image in a registry, which the tests' engine cannot reach.
         Environment.SetEnvironmentVariable("TESTCONTAINERS_RYUK_DISABLED", "true");
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (_build.IsValueCreated)
             await DockerCli.TryAsync("rmi", "--no-prune", _name);

@@ -1,6 +1,5 @@
 using ShardStore.Tests;
 using ShardStore.Tests.Fakes;
-using Xunit.Abstractions;
 
 namespace ShardStore.Engine.Tests;
 

@@ -1,4 +1,4 @@
 global using Xunit;
 
 // All tests share one cluster, and some kill a node of it.
-[assembly: CollectionBehavior(DisableTestParallelization = true)]
+[assembly: Xunit.v3.Parallelization(Mode = Xunit.Sdk.ParallelMode.None)]

@@ -1,10 +1,16 @@
+using ShardStore.Tests;
+using Xunit.Runner.InProc.SystemConsole;
+
 namespace ShardStore.Fuzz;
 
 /// <summary>Feeds damaged bytes to what reads bytes from outside: <c>[TARGET|all] [--first N] [--inputs N]
 /// [--seconds S]</c>. Exit 0 when nothing broke, 1 when something did, 2 on bad usage.</summary>
 public static class Program
 {
-    public static int Main(string[] arguments)
+    public static async Task<int> Main(string[] arguments) =>
+        TestRunner.IsCalled(arguments) ? await ConsoleRunner.Run(arguments) : Run(arguments);
+
+    public static int Run(string[] arguments)
     {
         if (!FuzzArguments.TryParse(arguments, out var options, out var problem))
         {

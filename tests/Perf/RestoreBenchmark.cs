@@ -3,7 +3,6 @@ using ShardStore.Cli.Tools.Bench;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace ShardStore.Perf.Tests;
 

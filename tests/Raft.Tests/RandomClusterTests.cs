@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace ShardStore.Raft.Tests;
 
 /// <summary>Random runs, each a function of its seed. RAFT_SEEDS=n runs that many, RAFT_SEED=s only that one.</summary>

@@ -1,4 +1,6 @@
 using ShardStore.Simulation.Mutation;
+using ShardStore.Tests;
+using Xunit.Runner.InProc.SystemConsole;
 
 namespace ShardStore.Simulation;
 
@@ -6,7 +8,10 @@ namespace ShardStore.Simulation;
 /// was found), 1 when not, 2 on bad usage.</summary>
 public static class Program
 {
-    public static int Main(string[] arguments)
+    public static async Task<int> Main(string[] arguments) =>
+        TestRunner.IsCalled(arguments) ? await ConsoleRunner.Run(arguments) : Run(arguments);
+
+    public static int Run(string[] arguments)
     {
         if (!SimulationArguments.TryParse(arguments, out var options, out var problem))
         {

@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace ShardStore.Tests;
 
 /// <summary>What a test counted and measured: into its output, and, since the runner shows that of failed tests only,

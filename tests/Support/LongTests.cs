@@ -1,5 +1,6 @@
 using System.Reflection;
 using Xunit.Sdk;
+using Xunit.v3;
 
 namespace ShardStore.Tests;
 
@@ -25,7 +26,10 @@ internal sealed class LongRowAttribute : DataAttribute
 
     public LongRowAttribute(params object[] row) => (_row, Skip) = (row, LongTests.Unasked);
 
-    public override IEnumerable<object[]> GetData(MethodInfo testMethod) => [_row];
+    public override ValueTask<IReadOnlyCollection<ITheoryDataRow>> GetData(
+        MethodInfo testMethod, DisposalTracker disposalTracker) => new([ConvertDataRow(_row)]);
+
+    public override bool SupportsDiscoveryEnumeration() => true;
 }
 
 /// <summary>A soak run or a benchmark, which .ci/run skips. It must not be the only test of a guarantee.</summary>
@@ -50,7 +54,10 @@ internal sealed class SoakRowAttribute : DataAttribute
 
     public SoakRowAttribute(params object[] row) => (_row, Skip) = (row, LongTests.SoakUnasked);
 
-    public override IEnumerable<object[]> GetData(MethodInfo testMethod) => [_row];
+    public override ValueTask<IReadOnlyCollection<ITheoryDataRow>> GetData(
+        MethodInfo testMethod, DisposalTracker disposalTracker) => new([ConvertDataRow(_row)]);
+
+    public override bool SupportsDiscoveryEnumeration() => true;
 }
 
 internal static class LongTests

@@ -1,6 +1,5 @@
 using ShardStore.Balancer.Forecasting;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace ShardStore.Balancer.Tests.Forecasting;
 

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using ShardStore.Balancer.Forecasting;
 using ShardStore.Tests;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace ShardStore.Balancer.Tests.Forecasting;
 

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using ShardStore.Balancer.Forecasting;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace ShardStore.Balancer.Tests.Forecasting;
 

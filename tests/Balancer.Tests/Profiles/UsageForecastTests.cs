@@ -2,7 +2,6 @@ using ShardStore.Balancer.Forecasting;
 using ShardStore.Balancer.Tests.Forecasting;
 using ShardStore.Tests;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace ShardStore.Balancer.Tests.Profiles;
 

@@ -1,7 +1,6 @@
 using ShardStore.Balancer.Tests.Forecasting;
 using ShardStore.Tests;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace ShardStore.Balancer.Tests;
 

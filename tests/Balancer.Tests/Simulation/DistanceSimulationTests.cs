@@ -1,6 +1,5 @@
 using ShardStore.Balancer.Simulation;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace ShardStore.Balancer.Tests.Simulation;
 

@@ -2,7 +2,6 @@ using ShardStore.Balancer.Forecasting;
 using ShardStore.Balancer.Simulation;
 using ShardStore.Tests;
 using Xunit;
-using Xunit.Abstractions;
 using static ShardStore.Balancer.Simulation.SimulatedStrategy;
 
 namespace ShardStore.Balancer.Tests.Simulation;

@@ -23,7 +23,7 @@ public sealed class BackupOverHttpTests : IAsyncLifetime
 
     private string Directory => Path.Combine(_store.Folder, "backup");
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         for (var number = 0; number < 50; number++)
             _store.Put($"key-{number}", new byte[100 * number]);
@@ -40,7 +40,7 @@ public sealed class BackupOverHttpTests : IAsyncLifetime
         Lead(1, [.. Enumerable.Range(1, TestCluster.Shards)]);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _firstServer.DisposeAsync();
         await _secondServer.DisposeAsync();

@@ -21,7 +21,7 @@ public sealed class RestoreNode : IAsyncLifetime
 
     internal string Endpoint => $"127.0.0.1:{_ports[0]}";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var options = TestCluster.OptionsOf("n1", Directory.CreateDirectory(NewPath()).FullName) with
         {
@@ -36,7 +36,7 @@ public sealed class RestoreNode : IAsyncLifetime
         await Waiting.UntilAsync(() => _node.IsReady(), Waiting.EndTimeout, () => "the node is not ready");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _node.DisposeAsync();
         Directory.Delete(Folder, recursive: true);

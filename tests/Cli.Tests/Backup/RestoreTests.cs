@@ -25,7 +25,7 @@ public sealed class RestoreTests : IAsyncLifetime
 
     private string Directory => Path.Combine(_store.Folder, "backup");
 
-    public Task InitializeAsync() => StartAsync(diskReserveMb: 128);
+    public async ValueTask InitializeAsync() => await StartAsync(diskReserveMb: 128);
 
     private async Task StartAsync(int diskReserveMb)
     {
@@ -42,7 +42,7 @@ public sealed class RestoreTests : IAsyncLifetime
         await Waiting.UntilAsync(() => _node.IsReady(), Deadline, () => "the node is not ready");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _node.DisposeAsync();
         _store.Dispose();

@@ -1,6 +1,5 @@
 using System.Globalization;
 using ShardStore.Tests;
-using Xunit.Abstractions;
 
 namespace ShardStore.Cli.Tests.Evaluate;
 

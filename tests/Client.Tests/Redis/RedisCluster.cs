@@ -21,7 +21,7 @@ public sealed class RedisCluster : IAsyncLifetime
 
     internal string[] Endpoints => [.. Ports.Select(p => $"127.0.0.1:{p}")];
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         if (!File.Exists(ServerPath))
             return;
@@ -35,7 +35,7 @@ public sealed class RedisCluster : IAsyncLifetime
             await UntilAsync(port, "cluster_state:ok", "CLUSTER", "INFO");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var server in _servers)
         {

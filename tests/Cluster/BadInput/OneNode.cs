@@ -8,10 +8,10 @@ public sealed class OneNode : IAsyncLifetime
     internal LiveCluster Cluster { get; private set; } = null!;
     internal int Port => Cluster.Ports[0];
 
-    public async Task InitializeAsync() =>
+    public async ValueTask InitializeAsync() =>
         Cluster = await LiveCluster.StartAsync(new ClusterShape { Nodes = 1, Replicas = 1, Shards = 4 });
 
-    public Task DisposeAsync() => Cluster?.DisposeAsync().AsTask() ?? Task.CompletedTask;
+    public ValueTask DisposeAsync() => Cluster?.DisposeAsync() ?? ValueTask.CompletedTask;
 
     /// <summary>Another client is served as if nothing had been.</summary>
     internal async Task AssertServesAsync()

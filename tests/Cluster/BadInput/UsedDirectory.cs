@@ -13,7 +13,7 @@ public sealed class UsedDirectory : IAsyncLifetime
     /// <summary>The last key that was written.</summary>
     public const string LastKey = "last";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await using var node = await _trial.StartAsync();
         using (var client = await RespClient.ConnectAsync(_trial.ClientPort))
@@ -34,10 +34,10 @@ public sealed class UsedDirectory : IAsyncLifetime
         Assert.Equal(0, await node.StopAsync());
     }
 
-    public Task DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         _trial.Dispose();
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
     /// <summary>A copy on the same ports: the cluster's id comes from the founding members' addresses.</summary>

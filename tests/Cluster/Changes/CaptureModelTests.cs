@@ -39,13 +39,13 @@ public sealed partial class CaptureModelTests : IAsyncLifetime
         ExportRestart,
     }
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _source = await CapturingNode.StartAsync(new() { Shards = 2, MemoryMb = 16 });
         _target = await CapturingNode.StartAsync();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (_export is not null)
             await _export.DisposeAsync();

@@ -17,7 +17,7 @@ public abstract class ChangeScene(StandaloneNodes nodes) : IAsyncLifetime
     private protected ShardStoreClient Client { get; private set; } = null!;
     private protected string Folder { get; } = Directory.CreateTempSubdirectory("shardstore-test-").FullName;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         foreach (var stream in await nodes.Api.ChangeStreamsAsync())
             (await ChangesAsync("delete", stream.Name)).Checked();
@@ -25,7 +25,7 @@ public abstract class ChangeScene(StandaloneNodes nodes) : IAsyncLifetime
         Client = await ShardStoreClient.ConnectAsync(new() { Endpoints = nodes.Cluster.Endpoints });
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         Plain.Dispose();
         await Client.DisposeAsync();

@@ -9,7 +9,7 @@ namespace ShardStore.Cluster.Tests.Changes;
 
 [Collection(nameof(ChangeCollection))]
 [Trait("Category", Categories.Processes)]
-public sealed class LiveExportTests(StandaloneNodes nodes, Xunit.Abstractions.ITestOutputHelper output)
+public sealed class LiveExportTests(StandaloneNodes nodes, ITestOutputHelper output)
     : ExportScene(nodes)
 {
     private const string Library = "\"#!lua name=exported\\nredis.register_function('one', function() return 1 end)\"";

@@ -2,7 +2,6 @@ using System.Globalization;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
 using ShardStore.Tests.Redis;
-using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Clients;
 

@@ -3,7 +3,6 @@ using System.Globalization;
 using ShardStore.Client;
 using ShardStore.Tests;
 using ShardStore.Tests.Redis;
-using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Clients;
 

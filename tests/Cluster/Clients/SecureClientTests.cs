@@ -1,7 +1,6 @@
 using ShardStore.Cluster.Tests.Tls;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
-using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Clients;
 

@@ -1,5 +1,4 @@
 using ShardStore.Tests;
-using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Clients;
 

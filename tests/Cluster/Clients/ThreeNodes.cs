@@ -12,9 +12,9 @@ public sealed class ThreeNodes : IAsyncLifetime
     /// <summary>To move leaderships of a cluster that somebody else has started.</summary>
     internal static ThreeNodes Of(LiveCluster cluster) => new() { Cluster = cluster };
 
-    public async Task InitializeAsync() => Cluster = await LiveCluster.StartAsync();
+    public async ValueTask InitializeAsync() => Cluster = await LiveCluster.StartAsync();
 
-    public Task DisposeAsync() => Cluster?.DisposeAsync().AsTask() ?? Task.CompletedTask;
+    public ValueTask DisposeAsync() => Cluster?.DisposeAsync() ?? ValueTask.CompletedTask;
 
     /// <summary>Hands the leadership of some shards to another node, as an operator would, one after another. Returns
     /// how many.</summary>

@@ -59,10 +59,10 @@ public sealed class EveryCommandTests : IAsyncLifetime
 
     /// <summary>One shard, so that commands that cover a whole node are allowed in a transaction. The long
     /// election timeout keeps its leader in place on a busy machine.</summary>
-    public async Task InitializeAsync() => _cluster = await LiveCluster.StartAsync(
+    public async ValueTask InitializeAsync() => _cluster = await LiveCluster.StartAsync(
         new ClusterShape { Shards = 1, MemoryMb = 16, More = ["--election-ms", "10000"] });
 
-    public Task DisposeAsync() => _cluster?.DisposeAsync().AsTask() ?? Task.CompletedTask;
+    public ValueTask DisposeAsync() => _cluster?.DisposeAsync() ?? ValueTask.CompletedTask;
 
     [Fact]
     public async Task Every_command_is_answered_on_every_route_and_no_handler_throws()

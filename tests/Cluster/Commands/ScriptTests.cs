@@ -200,10 +200,10 @@ public sealed class ScriptTests(ScriptTests.OneNode node) : IClassFixture<Script
     {
         private LiveCluster _cluster = null!;
 
-        public async Task InitializeAsync() => _cluster = await LiveCluster.StartAsync(
+        public async ValueTask InitializeAsync() => _cluster = await LiveCluster.StartAsync(
             new ClusterShape { Nodes = 1, Replicas = 1, Shards = 2, Loops = 1 });
 
-        public Task DisposeAsync() => _cluster?.DisposeAsync().AsTask() ?? Task.CompletedTask;
+        public ValueTask DisposeAsync() => _cluster?.DisposeAsync() ?? ValueTask.CompletedTask;
 
         internal Task<RespClient> ConnectAsync() => _cluster.ConnectAsync();
     }

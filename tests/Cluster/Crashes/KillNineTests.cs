@@ -2,7 +2,6 @@ using ShardStore.Cluster.Tests.Support;
 using ShardStore.Tests;
 using ShardStore.Tests.Load;
 using ShardStore.Tests.Nodes;
-using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Crashes;
 

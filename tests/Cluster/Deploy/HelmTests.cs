@@ -18,9 +18,9 @@ public sealed class HelmTests : IAsyncLifetime
 
     private LocalKubelet? Kubelet { get; set; }
 
-    public Task InitializeAsync() => Server.StartAsync();
+    public async ValueTask InitializeAsync() => await Server.StartAsync();
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await using var server = Server;
         if (Kubelet is not null)

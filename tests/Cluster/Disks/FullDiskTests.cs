@@ -4,7 +4,6 @@ using ShardStore.Tests;
 using ShardStore.Tests.Load;
 using ShardStore.Tests.Nodes;
 using ShardStore.Tests.Redis;
-using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Disks;
 

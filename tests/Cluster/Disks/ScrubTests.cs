@@ -4,7 +4,6 @@ using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Tests;
 using ShardStore.Tests.Load;
 using ShardStore.Tests.Nodes;
-using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Disks;
 

@@ -36,7 +36,7 @@ public sealed class DocumentedCommandRunTests : IAsyncLifetime
     private readonly string _folder = Directory.CreateTempSubdirectory("shardstore-test-").FullName;
     private LiveCluster _cluster = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _cluster = await LiveCluster.StartAsync();
         Directory.CreateDirectory(Path.Combine(_folder, "backup"));
@@ -51,7 +51,7 @@ public sealed class DocumentedCommandRunTests : IAsyncLifetime
         }
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _cluster.DisposeAsync();
         Directory.Delete(_folder, recursive: true);

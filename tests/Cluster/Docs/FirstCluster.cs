@@ -45,7 +45,7 @@ public sealed class FirstCluster : IAsyncLifetime
     internal NodeProcess Start(string line) => NodeProcess.StartUnder(
         ["env", "-C", Folder], Localize(line).Split(' '));
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await RunBlockAsync(BlockWith("shardstore certs"));
         for (var node = 1; node <= Nodes; node++)
@@ -58,7 +58,7 @@ public sealed class FirstCluster : IAsyncLifetime
             LiveCluster.ReadyTimeout, Errors);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         try
         {

@@ -1,5 +1,7 @@
 using ShardStore.Balancer;
 using ShardStore.Balancer.Forecasting;
+using ShardStore.Tests;
+using Xunit.Runner.InProc.SystemConsole;
 
 namespace ShardStore.Cluster.Tests.Forecasts;
 
@@ -7,8 +9,10 @@ namespace ShardStore.Cluster.Tests.Forecasts;
 /// <see cref="TelemetryTests"/>.</summary>
 internal static class HostedForecast
 {
-    public static int Main()
+    public static async Task<int> Main(string[] arguments)
     {
+        if (TestRunner.IsCalled(arguments))
+            return await ConsoleRunner.Run(arguments);
         if (!LstmForecaster.TryLoadShipped(out var lstm, out var problem))
         {
             Console.Error.WriteLine(problem);

@@ -18,16 +18,16 @@ public abstract class ImportTestBase(StandaloneNodes nodes) : IAsyncLifetime
     private protected string Folder { get; } = Directory.CreateTempSubdirectory("shardstore-test-").FullName;
     private protected string Admin => $"http://127.0.0.1:{nodes.Cluster.AdminPorts[0]}";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         using var client = await nodes.ConnectToEmptyAsync();
         Assert.Equal("+OK", client.Call("function flush"));
     }
 
-    public Task DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         Directory.Delete(Folder, recursive: true);
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
     private protected Task<RedisProcess> StartRedisAsync(params string[] options) => RedisProcess.StartAsync(

@@ -3,7 +3,6 @@ using ShardStore.Client;
 using ShardStore.Tests;
 using ShardStore.Tests.Load;
 using ShardStore.Tests.Nodes;
-using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Life;
 

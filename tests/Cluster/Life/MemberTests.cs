@@ -1,7 +1,6 @@
 using ShardStore.Tests;
 using ShardStore.Tests.Load;
 using ShardStore.Tests.Nodes;
-using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Life;
 

@@ -1,7 +1,6 @@
 using ShardStore.Cluster.Tests.Support;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
-using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Moves;
 

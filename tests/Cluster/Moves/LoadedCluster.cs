@@ -32,7 +32,7 @@ public sealed class LoadedCluster : IAsyncLifetime
         Enumerable.Range(0, Cluster.Count)
             .Aggregate(TimeSpan.Zero, (sum, node) => sum + Cluster.ProcessOf(node).CpuTime);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         Cluster = await LiveCluster.StartAsync(new() { Nodes = 5, Shards = ShardCount, UsesProcesses = true });
         Api = new AdminApi(Cluster.AdminPorts);
@@ -50,7 +50,7 @@ public sealed class LoadedCluster : IAsyncLifetime
         FillTime = Stopwatch.GetElapsedTime(began);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         Api?.Dispose();
         if (Cluster is not null)

@@ -3,7 +3,6 @@ using ShardStore.Cluster.Tests.Utilization;
 using ShardStore.Tests;
 using ShardStore.Tests.Load;
 using ShardStore.Tests.Nemesis;
-using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Nemesis;
 

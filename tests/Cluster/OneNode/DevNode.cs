@@ -27,7 +27,7 @@ public class DevNode : IAsyncLifetime
 
     internal ToolProcess Process => _dev!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var memory = Directory.Exists("/dev/shm") ? "/dev/shm" : Path.GetTempPath();
         Temporary = Path.Combine(memory, $"shardstore-test-{Guid.NewGuid():N}");
@@ -39,7 +39,7 @@ public class DevNode : IAsyncLifetime
         await _dev.WaitForLineAsync("Ctrl-C stops", Deadline);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (_dev != null)
             await _dev.DisposeAsync();

@@ -72,8 +72,8 @@ public sealed class DevNodeTests(DevNode node) : IClassFixture<DevNode>
         using var client = await node.ConnectAsync();
         foreach (var row in Answers)
         {
-            var answer = client.Call((string)row[0]);
-            Assert.True(answer == (string)row[1], $"{row[0]}: {answer}, expected {row[1]}");
+            var answer = client.Call(row.Data.Item1);
+            Assert.True(answer == row.Data.Item2, $"{row.Data.Item1}: {answer}, expected {row.Data.Item2}");
         }
         Assert.Matches("^:[1-9][0-9]*$", client.Call("MEMORY USAGE answer"));
         Assert.Matches("^:[1-9][0-9]*$", client.Call("COMMAND COUNT"));

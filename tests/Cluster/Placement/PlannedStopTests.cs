@@ -2,7 +2,6 @@ using System.Net;
 using ShardStore.Client;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
-using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Placement;
 

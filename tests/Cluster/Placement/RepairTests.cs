@@ -1,6 +1,5 @@
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
-using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Placement;
 

@@ -6,7 +6,6 @@ using ShardStore.Node.Network.Clocks;
 using ShardStore.Resp;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
-using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Recovery;
 

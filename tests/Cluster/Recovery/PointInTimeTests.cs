@@ -2,7 +2,6 @@ using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Control.Archive;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
-using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Recovery;
 

@@ -17,7 +17,7 @@ public sealed class FlushedCluster : IAsyncLifetime
 
     internal BackupLocation Before { get; private set; } = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var shape = new ClusterShape { Nodes = 1, Replicas = 1, Shards = 2, HasStandalonePorts = true };
         Source = await LiveCluster.StartAsync(shape);
@@ -37,7 +37,7 @@ public sealed class FlushedCluster : IAsyncLifetime
         Assert.Contains("has stopped", await Ctl.RunAsync(Source.AdminPorts[0], "backup", "stop"));
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Source.DisposeAsync();
         await Target.DisposeAsync();

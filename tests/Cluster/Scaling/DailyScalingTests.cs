@@ -6,7 +6,6 @@ using ShardStore.Node.Interfaces.Admin;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
-using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Scaling;
 

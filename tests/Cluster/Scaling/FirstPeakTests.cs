@@ -4,7 +4,6 @@ using ShardStore.Cli.Tools.Demo.Scaling;
 using ShardStore.Cluster.Tests.Support;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
-using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Scaling;
 

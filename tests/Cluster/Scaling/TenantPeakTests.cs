@@ -7,7 +7,6 @@ using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
 using ShardStore.Tests.Redis;
-using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Scaling;
 

@@ -144,13 +144,13 @@ public sealed class ConnectionsAcrossSplitTests(ConnectionsAcrossSplitTests.OneN
 
         public int TakeShard() => _taken++;
 
-        public async Task InitializeAsync()
+        public async ValueTask InitializeAsync()
         {
             Cluster = await LiveCluster.StartAsync(new ClusterShape { Nodes = 1, Replicas = 1, Shards = Shards });
             Api = new AdminApi(Cluster.AdminPorts);
         }
 
-        public async Task DisposeAsync()
+        public async ValueTask DisposeAsync()
         {
             Api.Dispose();
             await Cluster.DisposeAsync();

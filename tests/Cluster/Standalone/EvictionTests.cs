@@ -12,13 +12,13 @@ public sealed class EvictionTests(StandaloneNodes nodes) : IAsyncLifetime
     private static readonly string s_value = new('v', 1000);
     private RespClient _client = null!;
 
-    public async Task InitializeAsync() => _client = await nodes.ConnectToEmptyAsync();
+    public async ValueTask InitializeAsync() => _client = await nodes.ConnectToEmptyAsync();
 
-    public Task DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         using (_client)
             Expect(_client, "config set maxmemory 0 maxmemory-policy noeviction -> +OK");
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
     /// <summary>The protected keys share a shard, which must not lose them just because it is large.</summary>

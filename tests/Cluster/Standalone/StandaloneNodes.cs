@@ -11,13 +11,13 @@ public sealed class StandaloneNodes : IAsyncLifetime
     internal LiveCluster Cluster { get; private set; } = null!;
     internal AdminApi Api { get; private set; } = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         Cluster = await LiveCluster.StartAsync(new() { Nodes = 4, Shards = 8, HasStandalonePorts = true });
         Api = new AdminApi(Cluster.AdminPorts);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         Api.Dispose();
         await Cluster.DisposeAsync();

@@ -1,4 +1,5 @@
-using Xunit.Abstractions;
+using Xunit.Sdk;
+using Xunit.v3;
 
 namespace ShardStore.Cluster.Tests.Support;
 
@@ -14,15 +15,16 @@ public sealed class CollectionOrder : ITestCollectionOrderer
         "RollbackTests", "HelmTests",
     ];
 
-    public IEnumerable<ITestCollection> OrderTestCollections(IEnumerable<ITestCollection> testCollections)
+    public IReadOnlyCollection<T> OrderTestCollections<T>(IReadOnlyCollection<T> testCollections)
+        where T : notnull, ITestCollection
     {
-        var all = testCollections.OrderBy(PlaceAmongSlow).ThenBy(each => each.DisplayName, StringComparer.Ordinal)
-            .ToArray();
+        var all = testCollections.OrderBy(each => PlaceAmongSlow(each))
+            .ThenBy(each => each.TestCollectionDisplayName, StringComparer.Ordinal).ToArray();
         var quick = all.Count(each => PlaceAmongSlow(each) < 0);
         var early = quick * 3 / 4;
         return [.. all[..early], .. all[quick..], .. all[early..quick]];
     }
 
     private static int PlaceAmongSlow(ITestCollection collection) =>
-        Array.IndexOf(s_slow, collection.DisplayName.Split('.')[^1]);
+        Array.IndexOf(s_slow, collection.TestCollectionDisplayName.Split('.')[^1].Split(' ')[0]);
 }

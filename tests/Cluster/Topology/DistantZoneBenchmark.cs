@@ -5,7 +5,6 @@ using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
 using ShardStore.Tests.Redis;
 using ShardStore.Tests.Topology;
-using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Topology;
 

@@ -4,7 +4,6 @@ using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Tests;
 using ShardStore.Tests.Redis;
 using ShardStore.Tests.Topology;
-using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Topology;
 

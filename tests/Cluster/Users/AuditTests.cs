@@ -16,7 +16,7 @@ public sealed partial class AuditTests : IAsyncLifetime
     private RespClient _client = null!;
     private int _linesSeen;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _cluster = await LiveCluster.StartAsync(s_shape);
         _client = await _cluster.ConnectStandaloneAsync();
@@ -24,7 +24,7 @@ public sealed partial class AuditTests : IAsyncLifetime
         await ExpectAsync("default|ACL SETUSER|alice|ok|");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _client.Dispose();
         await _cluster.DisposeAsync();

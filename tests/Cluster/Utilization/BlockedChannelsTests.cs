@@ -2,7 +2,6 @@ using ShardStore.Cluster.Tests.Support;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
-using Xunit.Abstractions;
 
 namespace ShardStore.Cluster.Tests.Utilization;
 

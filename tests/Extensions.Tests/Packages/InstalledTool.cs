@@ -9,7 +9,7 @@ public sealed class InstalledTool : IAsyncLifetime
 
     internal string Program => Path.Combine(_home, ".dotnet", "tools", "shardstore");
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var packages = await PackedPackages.FolderAsync();
         (await ToolProcess.RunAsync(
@@ -17,9 +17,9 @@ public sealed class InstalledTool : IAsyncLifetime
             "ShardStore", "--add-source", packages)).Checked();
     }
 
-    public Task DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         Directory.Delete(_home, recursive: true);
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 }

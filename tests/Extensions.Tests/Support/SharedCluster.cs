@@ -35,13 +35,13 @@ public sealed class SharedCluster : IAsyncLifetime
         options.AttemptsMax = AttemptsMax;
     }
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         Nodes = await LiveCluster.StartAsync();
         Client = ShardStoreClient.Create(Options);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (Client != null)
             await Client.DisposeAsync();

@@ -1,6 +1,5 @@
 using ShardStore.Tests;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace ShardStore.Fuzz.Tests;
 
@@ -54,7 +53,7 @@ public sealed class FuzzTests(ITestOutputHelper output)
     {
         Assert.False(FuzzArguments.TryParse(words.Split(' '), out _, out var problem));
         Assert.StartsWith(expected, problem);
-        Assert.Equal(2, Program.Main(words.Split(' ')));
+        Assert.Equal(2, Program.Run(words.Split(' ')));
     }
 
     [Fact]

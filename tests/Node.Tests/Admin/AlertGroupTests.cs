@@ -6,9 +6,9 @@ public sealed class AlertGroupTests : IAsyncLifetime
 {
     private UsersBench _bench = null!;
 
-    public async Task InitializeAsync() => _bench = await UsersBench.StartAsync();
+    public async ValueTask InitializeAsync() => _bench = await UsersBench.StartAsync();
 
-    public async Task DisposeAsync() => await _bench.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _bench.DisposeAsync();
 
     [Fact]
     public async Task All_alerts_of_a_lost_majority_are_one_problem()

@@ -15,14 +15,14 @@ public sealed class ChangeEndpointTests : IAsyncLifetime
     private TestSource _source = null!;
     private AdminBench _bench = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         // Shard 1 lives on n1 (leader), n2, n3. A node that does not lead the meta group may be asked as well.
         _source = _cluster.SourceOf(3);
         _bench = await AdminBench.StartAsync(_source);
     }
 
-    public async Task DisposeAsync() => await _bench.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _bench.DisposeAsync();
 
     [Fact]
     public async Task A_move_is_begun_and_can_be_looked_at()

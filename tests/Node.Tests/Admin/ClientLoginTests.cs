@@ -13,9 +13,9 @@ public sealed class ClientLoginTests : IAsyncLifetime
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("shardstore-test-");
     private UsersBench _bench = null!;
 
-    public async Task InitializeAsync() => _bench = await UsersBench.StartAsync();
+    public async ValueTask InitializeAsync() => _bench = await UsersBench.StartAsync();
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         (AdminLogin.User, AdminLogin.PasswordFile) = (null, null);
         _folder.Delete(recursive: true);

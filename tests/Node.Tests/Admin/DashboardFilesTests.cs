@@ -6,9 +6,9 @@ public sealed partial class DashboardFilesTests : IAsyncLifetime
 {
     private AdminBench _bench = null!;
 
-    public async Task InitializeAsync() => _bench = await AdminBench.StartAsync(new TestCluster().SourceOf(1));
+    public async ValueTask InitializeAsync() => _bench = await AdminBench.StartAsync(new TestCluster().SourceOf(1));
 
-    public async Task DisposeAsync() => await _bench.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _bench.DisposeAsync();
 
     [Fact]
     public async Task Every_file_that_the_dashboard_asks_for_is_served()

@@ -8,13 +8,13 @@ public sealed class HttpRulesTests : IAsyncLifetime
     private TestSource _source = null!;
     private AdminBench _bench = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _source = _cluster.SourceOf(1);
         _bench = await AdminBench.StartAsync(_source);
     }
 
-    public async Task DisposeAsync() => await _bench.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _bench.DisposeAsync();
 
     [Theory]
     [InlineData("GET", "/api/v1/region", 404)]

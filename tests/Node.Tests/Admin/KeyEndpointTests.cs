@@ -12,7 +12,7 @@ public sealed class KeyEndpointTests : IAsyncLifetime
     private static readonly string s_long = "app:" + new string('x', 300);
     private UsersBench _bench = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _bench = await UsersBench.StartAsync();
         _bench.Cluster.Pass(60, heard: [1, 2]);
@@ -20,7 +20,7 @@ public sealed class KeyEndpointTests : IAsyncLifetime
         _bench.OtherSource.Hot = [Hot("app:two", 800), Hot(s_long, 600)];
     }
 
-    public async Task DisposeAsync() => await _bench.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _bench.DisposeAsync();
 
     [Fact]
     public async Task The_hot_keys_of_all_nodes_are_merged_and_absent_nodes_are_named()

@@ -16,9 +16,9 @@ public sealed class LearningTests : IAsyncLifetime
     private readonly TestCluster _cluster = new();
     private AdminBench _bench = null!;
 
-    public async Task InitializeAsync() => _bench = await AdminBench.StartAsync(_cluster.SourceOf(1));
+    public async ValueTask InitializeAsync() => _bench = await AdminBench.StartAsync(_cluster.SourceOf(1));
 
-    public Task DisposeAsync() => _bench.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _bench.DisposeAsync();
 
     private double PlannedThreshold => _cluster.Round!.Decision.Outlooks[0].Threshold;
 

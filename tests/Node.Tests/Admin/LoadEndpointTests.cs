@@ -14,7 +14,7 @@ public sealed class LoadEndpointTests : IAsyncLifetime
     private AdminBench _leader = null!;
     private AdminBench _other = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _cluster = new TestCluster();
         _leader = await AdminBench.StartAsync(_cluster.SourceOf(1));
@@ -24,7 +24,7 @@ public sealed class LoadEndpointTests : IAsyncLifetime
         _cluster.Pass(200, heard: [1, 2, 3, 4]);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _leader.DisposeAsync();
         await _other.DisposeAsync();

@@ -14,9 +14,9 @@ public sealed class LoginTests : IAsyncLifetime
     private const string NotThat = "does not exist, is disabled or has a different password";
     private UsersBench _bench = null!;
 
-    public async Task InitializeAsync() => _bench = await UsersBench.StartAsync();
+    public async ValueTask InitializeAsync() => _bench = await UsersBench.StartAsync();
 
-    public async Task DisposeAsync() => await _bench.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _bench.DisposeAsync();
 
     [Theory]
     [InlineData("GET /metrics", "", 401, Login, "GET /metrics: " + WayIn)]

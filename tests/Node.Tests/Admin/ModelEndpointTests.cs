@@ -18,9 +18,9 @@ public sealed class ModelEndpointTests : IAsyncLifetime
     private readonly TestCluster _cluster = new();
     private AdminBench _bench = null!;
 
-    public async Task InitializeAsync() => _bench = await AdminBench.StartAsync(_cluster.SourceOf(1));
+    public async ValueTask InitializeAsync() => _bench = await AdminBench.StartAsync(_cluster.SourceOf(1));
 
-    public async Task DisposeAsync() => await _bench.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _bench.DisposeAsync();
 
     [Fact]
     public async Task A_cluster_begins_with_the_model_of_the_start()

@@ -14,7 +14,7 @@ public sealed class OutlookTests : IAsyncLifetime
     private AdminBench _leader = null!;
     private AdminBench _other = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _leader = await AdminBench.StartAsync(_cluster.SourceOf(1));
         _other = await AdminBench.StartAsync(_cluster.SourceOf(2));
@@ -22,7 +22,7 @@ public sealed class OutlookTests : IAsyncLifetime
         _cluster.Pass(200, heard: [1, 2, 3, 4]);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _leader.DisposeAsync();
         await _other.DisposeAsync();

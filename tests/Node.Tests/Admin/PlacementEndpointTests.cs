@@ -15,9 +15,9 @@ public sealed class PlacementEndpointTests : IAsyncLifetime
     private TestSource _source = null!;
     private AdminBench _bench = null!;
 
-    public async Task InitializeAsync() => _bench = await AdminBench.StartAsync(_source = _cluster.SourceOf(1));
+    public async ValueTask InitializeAsync() => _bench = await AdminBench.StartAsync(_source = _cluster.SourceOf(1));
 
-    public async Task DisposeAsync() => await _bench.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _bench.DisposeAsync();
 
     [Theory]
     [InlineData("PUT", "replicas", """{"count":8}""", "count 8: must be a whole number from 1 to 7")]

@@ -10,7 +10,7 @@ public sealed class PlacementObstacleTests : IAsyncLifetime
     private readonly TestCluster _cluster = new();
     private AdminBench _bench = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         foreach (var node in _cluster.State.Nodes.Values.ToArray())
         {
@@ -20,7 +20,7 @@ public sealed class PlacementObstacleTests : IAsyncLifetime
         _bench = await AdminBench.StartAsync(_cluster.SourceOf(2));
     }
 
-    public async Task DisposeAsync() => await _bench.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _bench.DisposeAsync();
 
     [Fact]
     public async Task A_drain_without_room_says_so_until_there_is_room()

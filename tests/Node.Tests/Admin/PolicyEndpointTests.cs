@@ -11,9 +11,9 @@ public sealed class PolicyEndpointTests : IAsyncLifetime
     private readonly TestCluster _cluster = new();
     private AdminBench _bench = null!;
 
-    public async Task InitializeAsync() => _bench = await AdminBench.StartAsync(_cluster.SourceOf(1));
+    public async ValueTask InitializeAsync() => _bench = await AdminBench.StartAsync(_cluster.SourceOf(1));
 
-    public async Task DisposeAsync() => await _bench.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _bench.DisposeAsync();
 
     [Fact]
     public async Task Versions_tell_what_each_changed_the_newest_first()

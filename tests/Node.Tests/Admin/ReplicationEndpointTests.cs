@@ -11,7 +11,7 @@ public sealed class ReplicationEndpointTests : IAsyncLifetime
     private TestSource _source = null!;
     private AdminBench _bench = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         foreach (var node in _cluster.State.Nodes.Values.ToArray())
             _cluster.Apply(new ReportNode(node with { Zone = $"z{node.Number}" }));
@@ -19,7 +19,7 @@ public sealed class ReplicationEndpointTests : IAsyncLifetime
         _bench = await AdminBench.StartAsync(_source);
     }
 
-    public async Task DisposeAsync() => await _bench.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _bench.DisposeAsync();
 
     [Fact]
     public async Task A_follower_that_is_only_a_moment_behind_is_in_sync()

@@ -13,14 +13,14 @@ public sealed class ReshardEndpointTests : IAsyncLifetime
     private readonly TestCluster _cluster = new();
     private AdminBench _bench = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         foreach (var node in _cluster.State.Nodes.Values.ToList())
             _cluster.Apply(new ReportNode(node with { Level = CommandLevel.Current }));
         _bench = await AdminBench.StartAsync(_cluster.SourceOf(1));
     }
 
-    public async Task DisposeAsync() => await _bench.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _bench.DisposeAsync();
 
     [Fact]
     public async Task A_split_cuts_in_the_middle_by_default_and_can_be_cancelled()

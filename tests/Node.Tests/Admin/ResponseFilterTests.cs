@@ -8,7 +8,7 @@ public sealed class ResponseFilterTests : IAsyncLifetime
     private readonly TestCluster _cluster = new();
     private AdminBench _bench = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _cluster.Pass(180, cpuShare: 0.25f, 1, 2, 3, 4);
         _cluster.Pass(30, cpuShare: 0.5f, 1, 2, 3, 4);
@@ -16,7 +16,7 @@ public sealed class ResponseFilterTests : IAsyncLifetime
         _bench = await AdminBench.StartAsync(_cluster.SourceOf(1));
     }
 
-    public async Task DisposeAsync() => await _bench.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _bench.DisposeAsync();
 
     [Fact]
     public async Task Only_the_requested_shards_and_parts_are_returned()

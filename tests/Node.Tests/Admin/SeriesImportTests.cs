@@ -18,9 +18,9 @@ public sealed class SeriesImportTests : IAsyncLifetime
     private long NowStep => _cluster.WallMs / 60_000;
 
     // A node that does not lead the meta group may be asked as well.
-    public async Task InitializeAsync() => _bench = await AdminBench.StartAsync(_cluster.SourceOf(3));
+    public async ValueTask InitializeAsync() => _bench = await AdminBench.StartAsync(_cluster.SourceOf(3));
 
-    public async Task DisposeAsync() => await _bench.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _bench.DisposeAsync();
 
     [Fact]
     public async Task Forecasts_begin_with_what_was_imported()

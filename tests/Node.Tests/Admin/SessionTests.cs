@@ -13,9 +13,9 @@ public sealed class SessionTests : IAsyncLifetime
     private const string Drain = "/api/v1/nodes/n2/drain";
     private UsersBench _bench = null!;
 
-    public async Task InitializeAsync() => _bench = await UsersBench.StartAsync();
+    public async ValueTask InitializeAsync() => _bench = await UsersBench.StartAsync();
 
-    public async Task DisposeAsync() => await _bench.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _bench.DisposeAsync();
 
     [Fact]
     public async Task The_answers_are_those_that_the_dashboard_reads()

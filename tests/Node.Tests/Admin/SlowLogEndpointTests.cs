@@ -9,7 +9,7 @@ public sealed class SlowLogEndpointTests : IAsyncLifetime
 {
     private UsersBench _bench = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _bench = await UsersBench.StartAsync();
         _bench.Cluster.Pass(60, heard: [1, 2]);
@@ -17,7 +17,7 @@ public sealed class SlowLogEndpointTests : IAsyncLifetime
         _bench.OtherSource.Slow = [Entry(20, [.. "<b>"u8])];
     }
 
-    public async Task DisposeAsync() => await _bench.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _bench.DisposeAsync();
 
     [Theory]
     [InlineData("+admin|view +slowlog|get", 200)]

@@ -10,9 +10,9 @@ public sealed class StrangerBoundTests : IAsyncLifetime
     private readonly List<TcpClient> _clients = [];
     private UsersBench _bench = null!;
 
-    public async Task InitializeAsync() => _bench = await UsersBench.StartAsync();
+    public async ValueTask InitializeAsync() => _bench = await UsersBench.StartAsync();
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _clients.ForEach(client => client.Dispose());
         await _bench.DisposeAsync();

@@ -9,9 +9,9 @@ public sealed class UserEndpointTests : IAsyncLifetime
     private const string Route = "/api/v1/users";
     private UsersBench _bench = null!;
 
-    public async Task InitializeAsync() => _bench = await UsersBench.StartAsync();
+    public async ValueTask InitializeAsync() => _bench = await UsersBench.StartAsync();
 
-    public async Task DisposeAsync() => await _bench.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _bench.DisposeAsync();
 
     [Fact]
     public async Task Reading_needs_the_backup_role_and_restoring_the_permission_to_set_users()

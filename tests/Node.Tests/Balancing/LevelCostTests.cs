@@ -3,7 +3,6 @@ using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Node.Tests.Telemetry;
 using ShardStore.Tests;
-using Xunit.Abstractions;
 
 namespace ShardStore.Node.Tests.Balancing;
 

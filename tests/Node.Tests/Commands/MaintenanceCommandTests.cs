@@ -9,9 +9,9 @@ public sealed class MaintenanceCommandTests : IAsyncLifetime
     private readonly LocalCluster _cluster = LocalCluster.Start(shardCount: 48);
     private RespClient _client = null!;
 
-    public async Task InitializeAsync() => _client = await _cluster.ConnectAsync();
+    public async ValueTask InitializeAsync() => _client = await _cluster.ConnectAsync();
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _client.Dispose();
         await _cluster.DisposeAsync();

@@ -86,14 +86,14 @@ public sealed class StreamAndGeoComparisonTests : IAsyncLifetime
     private RespClient _ours = null!;
     private int _time;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _redis = await RedisProcess.StartAsync();
         (_theirs, _ours) = (await RespClient.ConnectAsync(_redis.Port), await _cluster.ConnectAsync());
         Compare("set string 1");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _theirs.Dispose();
         _ours.Dispose();

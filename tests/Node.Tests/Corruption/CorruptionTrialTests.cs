@@ -4,7 +4,6 @@ using ShardStore.Storage.Files;
 using ShardStore.Storage.Identity;
 using ShardStore.Storage.Log;
 using ShardStore.Tests;
-using Xunit.Abstractions;
 
 namespace ShardStore.Node.Tests.Corruption;
 

@@ -12,14 +12,14 @@ public sealed class SettingsInForceTests : IAsyncLifetime
     private TestCluster _cluster = new();
     private AdminBench _running = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _running = await AdminBench.StartAsync(_cluster.SourceOf(1));
         // The others do not answer: nobody listens on port 1.
         _cluster = new TestCluster([_running.Server.EndPoint.Port, 1, 1, 1]);
     }
 
-    public async Task DisposeAsync() => await _running.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _running.DisposeAsync();
 
     public static TheoryData<string, SettingDemands> Allowed => new()
     {

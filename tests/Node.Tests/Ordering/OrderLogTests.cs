@@ -27,9 +27,9 @@ public sealed class OrderLogTests : IAsyncLifetime, IOrderedState
 
     private IAuditTrail<IRaftLogEntry> Trail => _log;
 
-    public Task InitializeAsync() => _log.InitializeAsync();
+    public async ValueTask InitializeAsync() => await _log.InitializeAsync();
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _log.DisposeAsync();
         await _machine.DisposeAsync();

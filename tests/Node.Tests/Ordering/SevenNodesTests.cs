@@ -5,7 +5,6 @@ using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Hosting;
 using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Tests;
-using Xunit.Abstractions;
 
 namespace ShardStore.Node.Tests.Ordering;
 

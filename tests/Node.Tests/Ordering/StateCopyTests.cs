@@ -2,7 +2,6 @@ using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Hosting;
 using ShardStore.Storage;
 using ShardStore.Tests;
-using Xunit.Abstractions;
 
 namespace ShardStore.Node.Tests.Ordering;
 

@@ -14,9 +14,9 @@ public sealed class BalancingAlertTests : IAsyncLifetime
     private AdminBench _bench = null!;
     private long _moves;
 
-    public async Task InitializeAsync() => _bench = await AdminBench.StartAsync(_cluster.SourceOf(1));
+    public async ValueTask InitializeAsync() => _bench = await AdminBench.StartAsync(_cluster.SourceOf(1));
 
-    public async Task DisposeAsync() => await _bench.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _bench.DisposeAsync();
 
     [Fact]
     public async Task Shards_that_go_to_and_fro_within_an_hour()

@@ -14,14 +14,14 @@ public sealed class RecommendationEndpointTests : IAsyncLifetime
     private AdminBench _leader = null!;
     private AdminBench _bench = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _leader = await AdminBench.StartAsync(_cluster.SourceOf(1));
         _bench = await AdminBench.StartAsync(_cluster.SourceOf(2));
         _cluster.Apply(new ReportNode(_cluster.State.Nodes[1] with { AdminPort = _leader.Server.EndPoint.Port }));
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _leader.DisposeAsync();
         await _bench.DisposeAsync();

@@ -12,13 +12,13 @@ public sealed class WhyTests : IAsyncLifetime
     private readonly TestCluster _cluster = new();
     private AdminBench _bench = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _bench = await AdminBench.StartAsync(_cluster.SourceOf(1));
         _cluster.Pass(200, heard: [1, 2, 3, 4]);
     }
 
-    public async Task DisposeAsync() => await _bench.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _bench.DisposeAsync();
 
     [Fact]
     public async Task A_proposed_shard_tells_reason_state_alternatives_forecast_and_policy()

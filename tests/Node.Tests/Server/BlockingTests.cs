@@ -15,9 +15,9 @@ public sealed class BlockingTests : IAsyncLifetime
     private LocalCluster _cluster = LocalCluster.Start();
     private RespClient _other = null!;
 
-    public async Task InitializeAsync() => _other = await SendAsync("");
+    public async ValueTask InitializeAsync() => _other = await SendAsync("");
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _clients.ForEach(client => client.Dispose());
         await _cluster.DisposeAsync();

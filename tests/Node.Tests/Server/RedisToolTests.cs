@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Globalization;
 using ShardStore.Node.Tests.Commands;
 using ShardStore.Tests;
-using Xunit.Abstractions;
 using static ShardStore.Tests.OutsidePrograms;
 
 namespace ShardStore.Node.Tests.Server;

@@ -19,7 +19,7 @@ public sealed class AgentListenerTests : IAsyncLifetime
     private AdminBench _controller = null!;
     private AgentListener _agent = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _controller = await AdminBench.StartAsync(_cluster.SourceOf(1));
         _cluster.Apply(new ReportNode(_cluster.State.Nodes[1] with
@@ -31,7 +31,7 @@ public sealed class AgentListenerTests : IAsyncLifetime
         _agent = new AgentListener(new IPEndPoint(IPAddress.Loopback, 0), reading, NullLogger.Instance);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _agent.DisposeAsync();
         await _controller.DisposeAsync();

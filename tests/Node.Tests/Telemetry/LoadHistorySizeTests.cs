@@ -3,7 +3,6 @@ using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Tests;
 using ShardStore.Tests.Fakes;
-using Xunit.Abstractions;
 
 namespace ShardStore.Node.Tests.Telemetry;
 

@@ -13,9 +13,9 @@ public sealed class PeerHandshakeTests : IAsyncLifetime
     private readonly TestPeer _node = new(1);
     private readonly TestPeer _good = new(2);
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         // After every refusal a right peer still gets through.
         await TestPeer.Connect(_node, _good);

@@ -2,7 +2,6 @@ using System.Net.Sockets;
 using ShardStore.Node.Network.Sockets;
 using ShardStore.Node.Network.Transport;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace ShardStore.Node.Tests.Transport;
 

@@ -20,7 +20,7 @@ public sealed class FinalizationTests : IAsyncLifetime
     private readonly Dictionary<int, Func<ControlRequest, ControlReply?>> _exceptions = [];
     private AdminBench _bench = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         foreach (var node in _cluster.State.Nodes.Values.ToArray())
             _cluster.Apply(new ReportNode(node with { Level = CommandLevel.Previous }));
@@ -29,7 +29,7 @@ public sealed class FinalizationTests : IAsyncLifetime
         _bench = await AdminBench.StartAsync(source);
     }
 
-    public async Task DisposeAsync() => await _bench.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _bench.DisposeAsync();
 
     [Fact]
     public async Task An_upgraded_cluster_keeps_its_level_until_it_is_finalized()

@@ -17,14 +17,14 @@ public sealed class DatabaseRuleTests : IAsyncLifetime
     private RespClient _admin = null!;
     private RespClient _client = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         (_admin, _client) = (await _cluster.ConnectAsync(), await _cluster.ConnectAsync());
         Change("on nopass ~* &* +@all db=3,1");
         Assert.StartsWith("{", _client.Call("hello 3 auth app any"));
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _admin.Dispose();
         _client.Dispose();

@@ -24,9 +24,9 @@ public sealed class UserFileSyncTests : IAsyncLifetime
     private TestPeer.LineLogger _log = new();
     private NodeRuntime? _node;
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await StopAsync();
         Node.Interfaces.Admin.AdminLogin.PasswordFile = null;

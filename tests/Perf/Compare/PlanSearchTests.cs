@@ -5,7 +5,6 @@ using ShardStore.Scenarios.Balancing;
 using ShardStore.Scenarios.Running;
 using ShardStore.Tests;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace ShardStore.Perf.Tests.Compare;
 

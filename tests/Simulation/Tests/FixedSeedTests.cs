@@ -1,6 +1,5 @@
 using ShardStore.Tests;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace ShardStore.Simulation.Tests;
 

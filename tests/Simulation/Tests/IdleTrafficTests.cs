@@ -4,7 +4,6 @@ using ShardStore.Simulation.Nodes;
 using ShardStore.Simulation.World;
 using ShardStore.Tests;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace ShardStore.Simulation.Tests;
 

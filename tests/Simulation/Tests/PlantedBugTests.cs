@@ -1,7 +1,6 @@
 using ShardStore.Simulation.Mutation;
 using ShardStore.Tests;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace ShardStore.Simulation.Tests;
 

@@ -22,7 +22,7 @@ public sealed class SimulationArgumentsTests
         Assert.False(SimulationArguments.TryParse(words, out _, out var problem));
         Assert.Contains(named, problem);
         Assert.DoesNotContain('\n', problem);
-        Assert.Equal(2, Program.Main(words));
+        Assert.Equal(2, Program.Run(words));
     }
 
     [Fact]
@@ -40,8 +40,8 @@ public sealed class SimulationArgumentsTests
         words => Assert.True(SimulationArguments.TryParse(words, out _, out var problem), problem));
 
     [Fact]
-    public void A_bug_that_nobody_planted_exits_2() => Assert.Equal(2, Program.Main(["--bug", "no-such-bug"]));
+    public void A_bug_that_nobody_planted_exits_2() => Assert.Equal(2, Program.Run(["--bug", "no-such-bug"]));
 
     [Fact]
-    public void A_clean_seed_exits_0() => Assert.Equal(0, Program.Main(["--first", "2", "--seeds", "1", "--calm"]));
+    public void A_clean_seed_exits_0() => Assert.Equal(0, Program.Run(["--first", "2", "--seeds", "1", "--calm"]));
 }

@@ -4,7 +4,6 @@ using ShardStore.Storage.Log;
 using ShardStore.Tests;
 using ShardStore.Tests.Fakes;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace ShardStore.Storage.Tests.Log;
 

@@ -3,7 +3,6 @@ using ShardStore.Storage.Files;
 using ShardStore.Storage.Log;
 using ShardStore.Tests;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace ShardStore.Storage.Tests.Log;
 

@@ -1,5 +1,7 @@
 using ShardStore.MemoryStore;
 using ShardStore.Storage.Encryption;
+using ShardStore.Tests;
+using Xunit.Runner.InProc.SystemConsole;
 
 namespace ShardStore.Storage.Tests.Store;
 
@@ -10,8 +12,10 @@ public static class CrashWriter
     public const string Verb = "crash-writer";
     private const int Keys = 400;
 
-    public static int Main(string[] arguments)
+    public static async Task<int> Main(string[] arguments)
     {
+        if (TestRunner.IsCalled(arguments))
+            return await ConsoleRunner.Run(arguments);
         if (arguments is not [Verb, string directory, string seed])
             return 2;
         FasterStoreEngine engine = NewEngine(int.Parse(seed));

@@ -47,7 +47,7 @@ public sealed class StoreCrashTests : IDisposable
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        string[] arguments = ["exec", typeof(CrashWriter).Assembly.Location, CrashWriter.Verb, directory, $"{seed}"];
+        string[] arguments = [CrashWriter.Verb, directory, $"{seed}"];
         foreach (string argument in arguments)
             start.ArgumentList.Add(argument);
         using Process writer = Process.Start(start)!;
