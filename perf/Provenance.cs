@@ -36,11 +36,8 @@ internal static class Provenance
 
     private static string Git(params string[] arguments)
     {
-        var start = new ProcessStartInfo("git", arguments) { RedirectStandardOutput = true, WorkingDirectory = Root };
-        using var git = Process.Start(start)!;
-        var output = git.StandardOutput.ReadToEnd().Trim();
-        git.WaitForExit();
-        return git.ExitCode == 0 ? output : "";
+        var git = Process.RunAndCaptureText("git", ["-C", Root, .. arguments]);
+        return git.ExitStatus.ExitCode == 0 ? git.StandardOutput.Trim() : "";
     }
 
     private static string FindRoot()

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 
 namespace ShardStore.Tests;
 
@@ -6,9 +7,8 @@ namespace ShardStore.Tests;
 /// </summary>
 internal sealed class ToolProcess : IAsyncDisposable
 {
-    private const int Sigint = 2;
-    private const int Sigcont = 18;
-    private const int Sigstop = 19;
+    /// <summary>.NET has no name for it.</summary>
+    public const PosixSignal Sigstop = (PosixSignal)19;
 
     private readonly Process _process;
     private readonly CapturedText _output = new();
@@ -61,12 +61,12 @@ internal sealed class ToolProcess : IAsyncDisposable
     public void CloseInput() => _process.StandardInput.Close();
 
     /// <summary>Ctrl-C.</summary>
-    public void Interrupt() => _ = Kill(_process.Id, Sigint);
+    public void Interrupt() => _process.Signal(PosixSignal.SIGINT);
 
     /// <summary>A machine that sleeps; its kernel goes on to acknowledge.</summary>
-    public void Pause() => _ = Kill(_process.Id, Sigstop);
+    public void Pause() => _process.Signal(Sigstop);
 
-    public void Resume() => _ = Kill(_process.Id, Sigcont);
+    public void Resume() => _process.Signal(PosixSignal.SIGCONT);
 
     public Task WaitForLineAsync(string start, TimeSpan timeout) => Waiting.UntilAsync(
         async () =>
@@ -126,9 +126,6 @@ internal sealed class ToolProcess : IAsyncDisposable
         _exit.Expect();
         _process.Kill();
     }
-
-    [System.Runtime.InteropServices.DllImport("libc", EntryPoint = "kill")]
-    private static extern int Kill(int pid, int signal);
 }
 
 /// <summary>How a program ended and what it wrote.</summary>

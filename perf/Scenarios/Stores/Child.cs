@@ -11,21 +11,8 @@ internal static class Child
     private static readonly TimeSpan StartDeadline = TimeSpan.FromSeconds(90);
 
     /// <summary>Runs a tool to its end; returns what it wrote.</summary>
-    public static async Task<string> RunAsync(string program, params IEnumerable<string> arguments)
-    {
-        var start = new ProcessStartInfo(program, arguments)
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        using var process = Process.Start(start) ?? throw new IOException($"{program} could not be started");
-        // Refusals are asked for again and not worth a line.
-        process.ErrorDataReceived += (_, _) => { };
-        process.BeginErrorReadLine();
-        var output = await process.StandardOutput.ReadToEndAsync();
-        await process.WaitForExitAsync();
-        return output;
-    }
+    public static async Task<string> RunAsync(string program, params IEnumerable<string> arguments) =>
+        (await Process.RunAndCaptureTextAsync(program, arguments)).StandardOutput;
 
     public static async Task UntilAsync(Func<Task<bool>> condition, string what, CancellationToken stop)
     {

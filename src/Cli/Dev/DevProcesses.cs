@@ -135,8 +135,8 @@ internal sealed class DevProcesses(DevOptions options, string directory) : IAsyn
 
     public static async Task EndAsync(List<Process> running)
     {
-        foreach (var process in running.Where(process => !process.HasExited))
-            Signals.Terminate(process);
+        foreach (var process in running)
+            process.Signal(PosixSignal.SIGTERM);
         using var deadline = new CancellationTokenSource(StopTimeout);
         foreach (var process in running)
         {
@@ -154,16 +154,4 @@ internal sealed class DevProcesses(DevOptions options, string directory) : IAsyn
     }
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
-}
-
-/// <summary>SIGTERM, which .NET cannot send: it only knows how to kill.</summary>
-internal static partial class Signals
-{
-    private const int Sigterm = 15;
-
-    /// <summary>Asks a process to end. One that has ended already is no error.</summary>
-    public static void Terminate(Process process) => _ = Kill(process.Id, Sigterm);
-
-    [LibraryImport("libc", EntryPoint = "kill")]
-    private static partial int Kill(int pid, int signal);
 }

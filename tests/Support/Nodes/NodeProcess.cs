@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 
 namespace ShardStore.Tests.Nodes;
 
@@ -9,7 +10,6 @@ internal sealed class NodeProcess : IRunningCommand
     public static readonly string Program = Environment.GetEnvironmentVariable("SHARDSTORE_TEST_PROGRAM")
         ?? Path.Combine(AppContext.BaseDirectory, "shardstore.dll");
 
-    private const int Sigterm = 15;
     private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(30);
     private readonly Process _process;
     private readonly CapturedText _output = new();
@@ -108,15 +108,15 @@ internal sealed class NodeProcess : IRunningCommand
         _exit.Check();
         _exit.Expect();
         if (!_process.HasExited)
-            _ = Kill(_process.Id, Sigterm);
+            _process.Signal(PosixSignal.SIGTERM);
         await WaitForExitAsync(EndTimeout);
         return _process.ExitCode;
     }
 
     /// <summary>SIGSTOP and SIGCONT: a machine that stalls and comes back, its connections still open.</summary>
-    public void Pause() => _ = Kill(_process.Id, 19);
+    public void Pause() => _process.Signal(ToolProcess.Sigstop);
 
-    public void Resume() => _ = Kill(_process.Id, 18);
+    public void Resume() => _process.Signal(PosixSignal.SIGCONT);
 
     public async Task WaitForExitAsync(TimeSpan timeout)
     {
@@ -160,7 +160,4 @@ internal sealed class NodeProcess : IRunningCommand
         _exit.Expect();
         _process.Kill();
     }
-
-    [System.Runtime.InteropServices.DllImport("libc", EntryPoint = "kill")]
-    private static extern int Kill(int pid, int signal);
 }
