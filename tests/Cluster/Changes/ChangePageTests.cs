@@ -31,6 +31,12 @@ public sealed class ChangePageTests(StandaloneNodes nodes) : ChangeScene(nodes)
 
         Assert.Equal("[('order:1', 'placed'), ('order:2', 'placed')]", printed[^4]);
         Assert.Equal(Regex.Match(page, "The second run prints `(.*)`").Groups[1].Value, printed[^1]);
+        await shell.RunAsync("redis-cli HSET order:3 state placed");
+        Assert.Equal(printed[^1], (await shell.RunAsync("python3 copy_orders.py")).Checked().Trim());
+        await shell.RunAsync("redis-cli SET order:2 returned");
+        await shell.RunAsync("until redis-cli XRANGE changes:orders - + | grep -q returned; do :; done");
+        await shell.RunAsync("redis-cli XTRIM changes:orders MAXLEN 0");
+        Assert.Equal("[('order:2', 'returned')]", (await shell.RunAsync("python3 copy_orders.py")).Checked().Trim());
         Assert.InRange(Regex.Count(page, @"\S+"), 1, 900);
     }
 }
