@@ -4,7 +4,8 @@ import { once } from 'node:events';
 import KeyvRedis from '@keyv/redis';
 import Keyv from 'keyv';
 
-const keyv = new Keyv(new KeyvRedis(`redis://127.0.0.1:${process.argv[2]}`));
+// Without a namespace, clear() would delete the strings of other applications too.
+const keyv = new Keyv(new KeyvRedis(`redis://127.0.0.1:${process.argv[2]}`), { namespace: 'cache' });
 const keys = Array.from({ length: 100 }, (_, i) => `key${i}`);
 // Keyv reports most failures only as events.
 const errors = [];
