@@ -51,7 +51,11 @@ public static class PlantedBuild
             files[library] = File.ReadAllBytes($"{s_folder}/sources/{each}/{Output}/{library}");
         }
         Mirror(files, copy);
-        return $"{copy}/{Path.GetFileNameWithoutExtension(Directory.GetFiles(project, "*.csproj")[0])}.dll";
+        var name = Path.GetFileNameWithoutExtension(Directory.GetFiles(project, "*.csproj")[0]);
+        // xUnit runs the tests through this executable.
+        if (!OperatingSystem.IsWindows())
+            File.SetUnixFileMode($"{copy}/{name}", File.GetUnixFileMode($"{built}/{name}"));
+        return $"{copy}/{name}.dll";
     }
 
     private static string LibraryOf(string project) => $"ShardStore.{Path.GetFileName(project)}";
