@@ -12,7 +12,7 @@ internal sealed record Preset(string Name, string Options, params IReadOnlyList<
     public static IReadOnlyList<Preset> All { get; } =
     [
         new("strings", "--peers --stores shardstore,valkey,garnet,etcd,one-port,valkey-single --rounds 3 "
-            + "--seconds 2 --warm-up 20", "ops/s", "p99 ms", "CPU µs/op"),
+            + "--seconds 10 --warm-up 20", "ops/s", "p99 ms", "CPU µs/op"),
         new("everyday", "--peers --stores shardstore,valkey --only everyday --rounds 3 --seconds 1 --warm-up 40",
             "Throughput ratio", "CPU ratio"),
         new("cold", "--peers --data cold --only get-p1,set-p1 --rounds 3 --seconds 4 --warm-up 20",

@@ -7,7 +7,7 @@ namespace ShardStore.Scenarios.Stores;
 internal sealed class GarnetProcess : IStoreCluster
 {
     public const string Store = "garnet";
-    private const string Version = "2.2.13";
+    private const string Version = "2.2.16";
     private static readonly string s_tools = Path.Combine(Provenance.Root, "artifacts", "garnet-" + Version);
     private static readonly string s_program = Path.Combine(s_tools, "garnet-server");
     private readonly string _folder = Directory.CreateTempSubdirectory("garnet-load-").FullName;
@@ -45,7 +45,8 @@ internal sealed class GarnetProcess : IStoreCluster
         if (!File.Exists(s_program))
         {
             await Child.RunAsync(
-                "dotnet", "tool", "install", "garnet-server", "--version", Version, "--tool-path", s_tools);
+                "dotnet", "tool", "install", "garnet-server", "--version", Version, "--tool-path", s_tools,
+                "--allow-roll-forward");
         }
         return File.Exists(s_program) ? null : $"the .NET tool garnet-server {Version} could not be installed";
     }
