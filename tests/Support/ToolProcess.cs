@@ -7,8 +7,8 @@ namespace ShardStore.Tests;
 /// </summary>
 internal sealed class ToolProcess : IAsyncDisposable
 {
-    /// <summary>.NET has no name for it.</summary>
-    public const PosixSignal Sigstop = (PosixSignal)19;
+    /// <summary>The numbers on Linux.</summary>
+    public const PosixSignal Sigcont = (PosixSignal)18, Sigstop = (PosixSignal)19;
 
     private readonly Process _process;
     private readonly CapturedText _output = new();
@@ -66,7 +66,7 @@ internal sealed class ToolProcess : IAsyncDisposable
     /// <summary>A machine that sleeps; its kernel goes on to acknowledge.</summary>
     public void Pause() => _process.Signal(Sigstop);
 
-    public void Resume() => _process.Signal(PosixSignal.SIGCONT);
+    public void Resume() => _process.Signal(Sigcont);
 
     public Task WaitForLineAsync(string start, TimeSpan timeout) => Waiting.UntilAsync(
         async () =>

@@ -116,7 +116,7 @@ internal sealed class NodeProcess : IRunningCommand
     /// <summary>SIGSTOP and SIGCONT: a machine that stalls and comes back, its connections still open.</summary>
     public void Pause() => _process.Signal(ToolProcess.Sigstop);
 
-    public void Resume() => _process.Signal(PosixSignal.SIGCONT);
+    public void Resume() => _process.Signal(ToolProcess.Sigcont);
 
     public async Task WaitForExitAsync(TimeSpan timeout)
     {
