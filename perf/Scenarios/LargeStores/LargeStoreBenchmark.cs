@@ -56,12 +56,32 @@ internal static class LargeStoreBenchmark
         var cpu = run.Cluster.CpuSeconds[0];
         await LoadGenerator.FillAsync(bulk, run.Stop);
         run.Record(s_costs[0], 1e6 * (run.Cluster.CpuSeconds[0] - cpu) / keys);
+        await CacheFilesAsync(run);
         run.Record(s_costs[1], await CostAsync(run, bulk with { Reads = 1 }));
         run.Record(s_costs[2], await CostAsync(run, bulk with { Reads = 0 }));
         run.Record(Wait, probe.Take().Latencies.PercentileMs(100));
         run.Expect(probe.Errors.Count == 0, "no request fails");
         using var process = Process.GetProcessById(run.Cluster.Nodes.ProcessOf(0).Id);
         run.Record(Excess, (process.PeakWorkingSet64 >> 20) - memoryMb);
+    }
+
+    /// <summary>A kernel may reclaim the pages that were written minutes ago although it has free memory. Only the
+    /// larger store would then read from the disk.</summary>
+    private static async Task CacheFilesAsync(Run run)
+    {
+        var shards = Path.Combine(run.Cluster.Nodes.DirOf(0), "shards");
+        foreach (var path in Directory.GetFiles(shards, "log.*", SearchOption.AllDirectories))
+        {
+            try
+            {
+                await using var file = File.OpenRead(path);
+                await file.CopyToAsync(Stream.Null, 8 << 20, run.Stop);
+            }
+            catch (FileNotFoundException)
+            {
+                // The segment has just been replaced by its compressed form, which is still cached.
+            }
+        }
     }
 
     private static async Task<double> CostAsync(Run run, BenchOptions options)
