@@ -13,9 +13,9 @@ internal sealed record Preset(string Name, string Options, params IReadOnlyList<
     [
         new("strings", "--peers --stores shardstore,valkey,garnet,etcd,one-port,valkey-single --rounds 3 "
             + "--seconds 10 --warm-up 20", "ops/s", "p99 ms", "CPU µs/op"),
-        new("everyday", "--peers --stores shardstore,valkey --only everyday --rounds 3 --seconds 1 --warm-up 40",
+        new("everyday", "--peers --stores shardstore,valkey --only everyday --rounds 3 --seconds 3 --warm-up 40",
             "Throughput ratio", "CPU ratio"),
-        new("cold", "--peers --data cold --only get-p1,set-p1 --rounds 3 --seconds 4 --warm-up 20",
+        new("cold", "--peers --data cold --only get-p1,set-p1 --rounds 3 --seconds 10 --warm-up 20",
             "ops/s", "p99 ms", "CPU µs/op", "Resident MiB", "Files MiB"),
         new("balancing", "--peaks sale --runs 3"),
         new("failover", "--failover all --trials 10") { IsInReadme = false },
