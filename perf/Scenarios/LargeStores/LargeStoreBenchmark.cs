@@ -79,7 +79,7 @@ internal static class LargeStoreBenchmark
             }
             catch (FileNotFoundException)
             {
-                // The segment has just been replaced by its compressed form, which is still cached.
+                run.Say($"{path} was sealed or compacted before it was read");
             }
         }
     }
