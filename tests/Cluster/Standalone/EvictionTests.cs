@@ -12,7 +12,13 @@ public sealed class EvictionTests(StandaloneNodes nodes) : IAsyncLifetime
     private static readonly string s_value = new('v', 1000);
     private RespClient _client = null!;
 
-    public async ValueTask InitializeAsync() => _client = await nodes.ConnectToEmptyAsync();
+    /// <summary>A node that has not applied the flush yet would ask for evictions before there is a cold key.
+    /// </summary>
+    public async ValueTask InitializeAsync()
+    {
+        _client = await nodes.ConnectToEmptyAsync();
+        await UntilWithinLimitAsync(LimitBytes * 3 / 4);
+    }
 
     public ValueTask DisposeAsync()
     {
@@ -90,13 +96,13 @@ public sealed class EvictionTests(StandaloneNodes nodes) : IAsyncLifetime
     }
 
     /// <summary>Writes can exceed the limit until eviction has caught up.</summary>
-    private async Task UntilWithinLimitAsync()
+    private async Task UntilWithinLimitAsync(int bytes = LimitBytes)
     {
         for (var node = 0; node < nodes.Cluster.Count; node++)
         {
             using var other = await nodes.Cluster.ConnectAsync(node);
             await Waiting.UntilAsync(
-                () => Statistic(other, "used_memory") <= LimitBytes, Waiting.EndTimeout, () => other.Call("info"));
+                () => Statistic(other, "used_memory") <= bytes, Waiting.EndTimeout, () => other.Call("info"));
         }
     }
 }

@@ -63,6 +63,8 @@ public sealed class EvictionCoordinator
         _limit.CanEvict = IsOn && (!_limit.Policy.IsVolatile || _loops.Any(loop => loop.ExpiringCount > 0));
         Uses.SendToLeaders();
         _transfer.Tick();
+        if (_policy != _limit.Policy)
+            ChangePolicy();
         if (!IsOn)
             return;
         var pressure = _pressure.Next(_limit.StoredBytes - _loops.Sum(loop => loop.OutdatedBytes), nowMicros);
@@ -111,15 +113,32 @@ public sealed class EvictionCoordinator
         }
     }
 
+    /// <summary>The ratings of another policy are on another scale, and would let hot keys pass for cold ones.
+    /// </summary>
+    private void ChangePolicy()
+    {
+        lock (_gate)
+        {
+            _policy = _limit.Policy;
+            IsPressed = false;
+            Threshold = double.PositiveInfinity;
+            _scale?.Clear();
+            _unsentRatings.Clear();
+            _pressures.Clear();
+        }
+    }
+
+    /// <summary>Other loops read both results without the lock, so the threshold is set first.</summary>
     private void UpdateThreshold()
     {
         lock (_gate)
         {
-            if (!(IsPressed = _pressures.Keys.Any(node => PressureOf(node) > 0)))
-                return;
-            if (_policy != _limit.Policy || _nowMicros - _ratedMicros > RatingsLifeMicros)
+            var isPressed = _pressures.Keys.Any(node => PressureOf(node) > 0);
+            if (isPressed && _nowMicros - _ratedMicros > RatingsLifeMicros)
                 _scale!.Clear();
-            (_policy, Threshold) = (_limit.Policy, _scale!.TakeThreshold(1.0 / _limit.Samples));
+            if (isPressed)
+                Threshold = _scale!.TakeThreshold(1.0 / _limit.Samples);
+            IsPressed = isPressed;
         }
     }
 
