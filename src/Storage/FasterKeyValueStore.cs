@@ -33,6 +33,7 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
     private LogMaintenance _maintenance;
     private SegmentSealer _sealer;
     private CheckpointRun? _run;
+    private LogPurge? _purge;
     private CheckpointManifest? _newest;
     private volatile DatabaseMap? _map;
     private volatile StorageCorruptException? _damage;
@@ -234,6 +235,39 @@ public sealed class FasterKeyValueStore : IKeyValueStore, IStoreMaintenance
         catch (StorageCorruptException damage)
         {
             _damage = damage;
+        }
+    }
+
+    public void BeginPurge() => _purge = new LogPurge(_log);
+
+    public PurgeStage PollPurge()
+    {
+        if (_purge is not { } purge)
+            return PurgeStage.Done;
+        if (MayMaintain && purge.CanRewrite(_log))
+            return PurgeStage.Rewriting;
+        if (!purge.IsCoveredBy(_newest))
+            return PurgeStage.AwaitsCheckpoint;
+        _isFreeingDue = true;
+        FreeIfDue();
+        if (purge.HasFilesIn(_directory, _log))
+            return PurgeStage.AwaitsReaders;
+        _purge = null;
+        return PurgeStage.Done;
+    }
+
+    public long RunPurgeStep()
+    {
+        try
+        {
+            long bytes = MayMaintain && _purge?.CanRewrite(_log) == true ? _maintenance.StepPurge(_purge.End) : 0;
+            _space.OnWritten(_log);
+            return bytes;
+        }
+        catch (StorageCorruptException damage)
+        {
+            _damage = damage;
+            return 0;
         }
     }
 

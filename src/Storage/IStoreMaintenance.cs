@@ -45,4 +45,25 @@ public interface IStoreMaintenance
     /// memory, but their records are no longer updated in place. It does nothing if many have been overwritten.
     /// </summary>
     void FlushFullPages();
+
+    /// <summary>Starts to remove everything that has been deleted or overwritten so far from the store's files.
+    /// </summary>
+    void BeginPurge();
+
+    /// <summary>Deletes the files that the purge has made unnecessary, and returns what it needs next.</summary>
+    PurgeStage PollPurge();
+
+    /// <summary>Rewrites about one page in the stage <see cref="PurgeStage.Rewriting"/>, and returns its size.
+    /// Corruption is reported through <see cref="IKeyValueStore.Damage"/>.</summary>
+    long RunPurgeStep();
+}
+
+public enum PurgeStage
+{
+    Done,
+    Rewriting,
+    AwaitsCheckpoint,
+
+    /// <summary>A backup or a copy still reads the old files.</summary>
+    AwaitsReaders,
 }

@@ -67,6 +67,10 @@ internal static class StoreFiles
         }
     }
 
+    public static bool HasGenerationBelow(string directory, ulong generation) =>
+        Directory.GetDirectories(directory, GenerationPrefix + "*")
+            .Any(path => NumberIn(path, GenerationPrefix) < generation);
+
     public static long BytesIn(string directory)
     {
         long sum = 0;

@@ -69,6 +69,20 @@ internal sealed class LogMaintenance(
         _tailSeen = log.TailAddress;
     }
 
+    /// <summary>Pads the log beyond an address, or else compacts it. Returns the bytes that it has passed.</summary>
+    public long StepPurge(long end)
+    {
+        if (!HasRoom())
+            return 0;
+        long begin = log.BeginAddress;
+        if (log.TailAddress <= end)
+            log.Pad();
+        else
+            _compactor.Step();
+        _tailSeen = log.TailAddress;
+        return log.BeginAddress - begin;
+    }
+
     /// <summary>Writes that were made during the checkpoint also count as a reason for another pass.</summary>
     public void OnCheckpointed()
     {

@@ -12,13 +12,13 @@ namespace ShardStore.Storage.Faster;
 internal sealed class ShardLog : IDisposable
 {
     private static readonly TimeSpan s_versionShiftMax = TimeSpan.FromSeconds(30);
+    private static readonly byte[] s_pad = new byte[60 << 10];
     private readonly FasterKV<SpanByte, SpanByte> _faster;
     private readonly LogDevice _device;
     private readonly CheckpointTokens _tokens = new();
     private readonly ReadSink _probe = new();
     private readonly Session _session;
     private readonly ResidentRecords _resident;
-    private readonly byte[] _pad = new byte[LogDevice.Sector * 2];
     private long _operations;
     private bool _isDisposed;
 
@@ -173,6 +173,9 @@ internal sealed class ShardLog : IDisposable
         OnWritten();
     }
 
+    /// <summary>Appends a large record that holds nothing.</summary>
+    public void Pad() => Upsert([StoredKey.Pad], s_pad);
+
     /// <summary>Gives up everything below an address. Files stay until a checkpoint no longer needs them.</summary>
     public void ShiftBegin(long address)
     {
@@ -299,7 +302,7 @@ internal sealed class ShardLog : IDisposable
             int gap = (int)(LogDevice.Sector - over);
             if (gap < smallestBytes)
                 gap += (int)LogDevice.Sector;
-            Upsert([StoredKey.Pad], _pad.AsSpan(0, gap - overheadBytes - sizeof(int)));
+            Upsert([StoredKey.Pad], s_pad.AsSpan(0, gap - overheadBytes - sizeof(int)));
         }
     }
 }

@@ -184,6 +184,24 @@ public sealed class AppendLog : IDisposable
         return _reader.Read(stream, from, to, bytesMax, into);
     }
 
+    /// <summary>Makes the following commits move all live records to new segments, and delete the current ones.
+    /// </summary>
+    public void BeginPurge()
+    {
+        lock (_gate)
+            _evacuation.IsPurgeWanted = true;
+    }
+
+    /// <summary>Some of the segments that <see cref="BeginPurge"/> found still exist.</summary>
+    public bool IsPurging
+    {
+        get
+        {
+            lock (_gate)
+                return _evacuation.IsPurging;
+        }
+    }
+
     /// <summary>Reads all that is durable again, in the background. Damage it meets is in <see cref="Damage"/> from
     /// then on, and the commits that follow move what is live away from it.</summary>
     public IScrub OpenScrub() => new LogScrub(this, _salt);

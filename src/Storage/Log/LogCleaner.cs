@@ -18,8 +18,7 @@ internal sealed class LogCleaner(LogIndex index, AppendLogOptions options, ulong
     private int _streamAt;
     private ulong _positionAt;
 
-    /// <summary>Segments up to this number are emptied however much of the disk is live: one of them is damaged.
-    /// </summary>
+    /// <summary>Segments up to this number are emptied however much of the disk is live.</summary>
     public ulong EmptyThrough { get; set; }
 
     public bool IsSpaceScarce { get; set; }

@@ -3,16 +3,23 @@ namespace ShardStore.Storage.Log;
 /// <summary>Remembers which segments are damaged and what is to be done until they are gone. Since space only comes
 /// back from the oldest end, all segments up to the newest damaged one are emptied: what is live is copied to the end
 /// of the log, from memory or after its checksum was compared; entries that cannot be read are named, for their owners
-/// to checkpoint past them. Guarded by the log's gate.</summary>
+/// to checkpoint past them. A purge empties intact segments in the same way. Guarded by the log's gate.</summary>
 internal sealed class LogEvacuation
 {
     private const int DamageMax = 1000;
     private readonly SortedDictionary<ulong, LogDamage> _damage = [];
     private readonly List<LogDamage> _seen = [];
     private readonly SortedDictionary<ulong, ulong> _unreadable = [];
+    private ulong _damagedThrough;
+    private ulong _purgedThrough;
 
     /// <summary>Segments up to this number are to go; 0 = none.</summary>
-    public ulong Through { get; private set; }
+    public ulong Through => Math.Max(_damagedThrough, _purgedThrough);
+
+    /// <summary>The next commit is to call <see cref="Purge"/>.</summary>
+    public bool IsPurgeWanted { get; set; }
+
+    public bool IsPurging => IsPurgeWanted || _purgedThrough > 0;
 
     public IReadOnlyList<LogDamage> Damage => [.. _damage.Values];
 
@@ -26,8 +33,14 @@ internal sealed class LogEvacuation
         if (_seen.Count >= DamageMax || !_damage.TryAdd(segment, damage))
             return false;
         _seen.Add(damage);
-        Through = Math.Max(Through, segment);
+        _damagedThrough = Math.Max(_damagedThrough, segment);
         return true;
+    }
+
+    public void Purge(ulong newestSegment)
+    {
+        _purgedThrough = newestSegment;
+        IsPurgeWanted = false;
     }
 
     /// <summary>Nothing of the stream up to this position is read any more, nor copied.</summary>
@@ -60,11 +73,13 @@ internal sealed class LogEvacuation
     /// <summary>The oldest segments were deleted.</summary>
     public void OnOldest(ulong number)
     {
+        if (number > _purgedThrough)
+            _purgedThrough = 0;
         while (_damage.Count > 0 && _damage.First().Key < number)
             _damage.Remove(_damage.First().Key);
         if (_damage.Count > 0)
             return;
-        Through = 0;
+        _damagedThrough = 0;
         _unreadable.Clear();
     }
 }

@@ -38,12 +38,14 @@ internal sealed class LogWriter
     public long Prepare(in LogBatches batch)
     {
         _segments.DeleteDead(_gate);
-        SkipDamage();
+        var isPurging = Evacuate();
         _operations.Clear();
         var copiedBytes = _cleaner.Collect(
             _segments.All, _options.CleanBytesMax + (2 * batch.Bytes), _operations);
         Encode(batch, copiedBytes);
-        if (copiedBytes > 0 && !batch.HasEntries && !_segments.HasRoom(_frame.Length, withEntries: true))
+        // A purge must not wait for entries to fill the segment, because an idle node gets none.
+        var mayGrow = batch.HasEntries || (isPurging && !IsSpaceScarce);
+        if (copiedBytes > 0 && !mayGrow && !_segments.HasRoom(_frame.Length, withEntries: true))
         {
             // On a full disk compaction must still get through, with the reserve; moving records can wait.
             _operations.Clear();
@@ -67,14 +69,18 @@ internal sealed class LogWriter
         return syncTime;
     }
 
-    // Nothing more is written into a damaged segment, and all up to it are emptied.
-    private void SkipDamage()
+    // Nothing more is written into a damaged or purged segment, and all up to it are emptied. Returns whether a
+    // purge is in progress.
+    private bool Evacuate()
     {
         lock (_gate)
         {
+            if (_evacuation.IsPurgeWanted)
+                _evacuation.Purge(_segments.All.Count > 0 ? _segments.Active.Number : 0);
             if (_evacuation.Through > 0 && _segments.All.Count > 0)
                 _evacuation.OnOldest(_segments.All[0].Number);
             _cleaner.EmptyThrough = _segments.SealedThrough = _evacuation.Through;
+            return _evacuation.IsPurging;
         }
     }
 

@@ -118,6 +118,7 @@ public sealed class FragileStores(IStoreEngine stores) : IStoreEngine
     private sealed class Compaction(FragileStores owner) : IStoreMaintenance
     {
         private bool _hasWork;
+        private int? _purgeStepsLeft;
 
         public long UncheckpointedBytes => 0;
         public long ReclaimableBytes { get; set; }
@@ -132,6 +133,26 @@ public sealed class FragileStores(IStoreEngine stores) : IStoreEngine
             _hasWork = false;
             ReclaimableBytes += 4 << 10;
             owner.OnMaintained();
+        }
+
+        public void BeginPurge() => _purgeStepsLeft = 100;
+
+        public PurgeStage PollPurge()
+        {
+            if (_purgeStepsLeft == 0 && ReclaimableBytes == 0)
+                _purgeStepsLeft = null;
+            return _purgeStepsLeft switch
+            {
+                null => PurgeStage.Done,
+                0 => PurgeStage.AwaitsCheckpoint,
+                _ => PurgeStage.Rewriting,
+            };
+        }
+
+        public long RunPurgeStep()
+        {
+            _purgeStepsLeft = Math.Max(0, _purgeStepsLeft!.Value - 1);
+            return ReclaimableBytes += 1;
         }
 
         public void ExpectRecords(long records)
