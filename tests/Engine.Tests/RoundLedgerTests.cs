@@ -59,6 +59,31 @@ public sealed class RoundLedgerTests
         Assert.Equal(["?promoted", "", ":1"], shard.Replicas.Write(requests));
     }
 
+    [Fact]
+    public void A_purge_erases_the_values_in_earlier_replies_and_no_write_is_repeated()
+    {
+        (string, WriteTicket)[] round =
+            [("rpush l a b c d", new(7, 1, 1, 0)), ("lpop l", new(7, 1, 2, 1)), ("set k v", new(7, 1, 3, 2))];
+        Write(round);
+        Assert.Equal(["$1\r\nb", "$-1"], _shard.Write("shardstore.once 1 0 1 lpop l", "shardstore.once 1 1 1 lpop no"));
+        Write(("lpop none", new(8, 1, 1, 0)));
+        var version = _shard.Leader.VersionAt(_shard.Index + 1);
+        var sessions = StoredReplies.FindSessions(_shard.Leader.Store, version);
+        Write(("lpop l", new(8, 2, 1, 0)));
+
+        _shard.Write([Replicas.Request("set other 1"), StoredReplies.Command(version, sessions)]);
+
+        Assert.Equal(4, sessions.Count);
+        Assert.Equal(["-SHARDSTORE.APPLIED", "-SHARDSTORE.APPLIED", "+OK"], Write(round).Select(CodeOf));
+        Assert.Equal(
+            ["-SHARDSTORE.APPLIED", "$-1"],
+            _shard.Write("shardstore.once 1 0 1 lpop l", "shardstore.once 1 1 1 lpop no").Select(CodeOf));
+        Assert.Equal(["$1\r\nc"], Write(("lpop l", new(8, 2, 1, 0))));
+        Assert.Equal(":1", _shard.Read("llen l"));
+
+        static string CodeOf(string reply) => reply.Split(' ')[0];
+    }
+
     private string[] Write(params (string Line, WriteTicket Ticket)[] writes)
     {
         var requests = writes.Select(write => Replicas.Request(write.Line)).ToList();

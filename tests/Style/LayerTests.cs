@@ -16,7 +16,8 @@ public class LayerTests
         "Hosting",
         .. Layer("Interfaces", "Integrations", "Admin", "Server", "Users"),
         .. Layer(
-            "Control", "Standby", "Archive", "Recovery", "Scaling", "Balancing", "Migration", "Consensus", "Scrubbing"),
+            "Control", "Standby", "Archive", "Recovery", "Scaling", "Balancing", "Migration", "Consensus", "Scrubbing",
+            "Purging"),
         .. Layer("Coordination", "Changes", "Transactions", "Forwarding", "Eviction", "Cluster", "Questions"),
         .. Layer("ClusterState", "Metadata", "Events"),
         .. Layer(

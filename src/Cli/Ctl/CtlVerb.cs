@@ -55,6 +55,7 @@ internal static class CtlVerb
         verb.Add(ModelCommand.Build(Open));
         verb.Add(SeriesCommand.Build(Open));
         verb.Add(ChangesCommand.Build(Open));
+        verb.Add(PurgeCommand.Build(Open));
         verb.Add(BackupCommand.Build(Open));
         verb.Add(RestoreCommand.Build(Open, environment));
         verb.Add(RecoverCommand.Build(Open));

@@ -94,6 +94,10 @@ public static class OnceCommand
             Keep(context, key, number - 1, Superseded, isKept: true);
     }
 
+    /// <summary>Returns a session's record without the values in its reply.</summary>
+    internal static byte[] Erase(ReadOnlySpan<byte> session) => StoredReplies.MayHoldValues(session[HeadBytes..])
+        ? [session[0], 0, .. session[2..HeadBytes]] : session.ToArray();
+
     /// <summary>False when the request was seen before: then it is answered.</summary>
     private static bool IsNew(ShardContext context, ulong number)
     {

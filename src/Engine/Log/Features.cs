@@ -143,6 +143,9 @@ public static class Features
     public static Feature Standbys { get; } = new(
         CommandLevel.Release16, "A cluster can be demoted, and can follow another one as its standby.");
 
+    public static Feature Purges { get; } = new(
+        CommandLevel.Release16, "ctl purge removes deleted data from the files of all nodes.");
+
     public static Feature CheckedRecoveries { get; } = new(
         CommandLevel.Release15, "A recovery is rejected if a move has retired one of the replicas in its plan.");
 

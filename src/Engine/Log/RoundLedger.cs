@@ -61,6 +61,25 @@ internal sealed class RoundLedger(ShardContext context)
     public static byte[] Join(byte[] one, byte[] other) =>
         [.. one.AsSpan(0, HeadBytes), .. Replies(one), .. Replies(other)];
 
+    /// <summary>Returns a record without the values in its replies.</summary>
+    public static byte[] Erase(ReadOnlySpan<byte> stored)
+    {
+        var erased = new RespWriter();
+        erased.WriteRaw(stored[..HeadBytes]);
+        var replies = Replies(stored);
+        for (var at = 0; at < replies.Length;)
+        {
+            Varint.Write(erased, Varint.Read(replies, ref at));
+            var length = (int)Varint.Read(replies, ref at);
+            var kept = StoredReplies.MayHoldValues(replies.Slice(at, length)) ? [] : replies.Slice(at, length);
+            Varint.Write(erased, kept.Length);
+            erased.WriteRaw(kept);
+            at += length;
+        }
+        erased.WriteRaw(s_zeros.AsSpan(0, -erased.Length & (PaddedBytes - 1)));
+        return erased.Written.ToArray();
+    }
+
     /// <summary>Returns true if the write is to be executed. Otherwise, the reply is the recorded one, or it is empty
     /// because it is not the write's turn.</summary>
     public bool Admit(WriteTicket ticket, RespWriter reply)

@@ -1,4 +1,5 @@
 using ShardStore.Engine;
+using ShardStore.Node.Control.Purging;
 using ShardStore.Node.Control.Scrubbing;
 using ShardStore.Node.Coordination.Changes;
 using ShardStore.Node.Coordination.Cluster;
@@ -55,6 +56,8 @@ public sealed class LoopCore
     internal LoopRelays Relays { get; init; } = null!;
 
     internal BackupCuts Cuts { get; init; } = null!;
+
+    internal LoopPurge Purge { get; init; } = null!;
 
     internal HealthMonitor? Health { get; init; }
 

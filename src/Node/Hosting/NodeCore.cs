@@ -3,6 +3,7 @@ using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Archive;
 using ShardStore.Node.Control.Migration;
+using ShardStore.Node.Control.Purging;
 using ShardStore.Node.Control.Recovery;
 using ShardStore.Node.Control.Scaling;
 using ShardStore.Node.Control.Scrubbing;
@@ -90,6 +91,7 @@ public sealed class NodeCore
         Backup = new ContinuousBackup(Hosts, Metadata, founding.Backup, founding.Self.DiskId);
         Roles = new ClusterRoles(Hosts, Metadata, Backup, founding.Backup, StandbySeamsOf(founding));
         Recovery = new MajorityRecovery(Hosts, Metadata, founding.Recovery, Transactions.OpenCommits);
+        ServePurges(founding.Purge);
         // Ahead of what is on each loop, which acts on the record that is published here.
         first.Ticked += Tick;
         foreach (var loop in Loops)
@@ -171,8 +173,15 @@ public sealed class NodeCore
             TakeSeed = (loop, shard, done) => Roles.Follower.TakeSeed(loop, shard, done),
             Health = Health,
             Cuts = new BackupCuts(requests, Routing),
+            Purge = new LoopPurge(meta),
         };
     }
+
+    private void ServePurges(PurgeSeams seams) =>
+        new NodePurge(Hosts, Metadata, [.. Loops.Select(loop => loop.Purge)], seams)
+        {
+            ContinueStandby = Roles.Follower.ContinuePurge,
+        }.Serve();
 
     private StandbySeams StandbySeamsOf(NodeFounding founding) => founding.Standby with
     {
@@ -250,6 +259,8 @@ public sealed record NodeFounding
     internal BackupSeams Backup { get; init; } = new();
 
     internal StandbySeams Standby { get; init; } = new();
+
+    internal PurgeSeams Purge { get; init; } = new();
 
     internal RecoverySeams Recovery { get; init; } = new(() => [], _ => throw new IOException("it cannot restart"));
 }

@@ -9,6 +9,7 @@ using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Control.Consensus;
+using ShardStore.Node.Control.Purging;
 using ShardStore.Node.Control.Standby;
 using ShardStore.Node.Interfaces.Server;
 using ShardStore.Node.Network.Transport;
@@ -49,7 +50,7 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
 
     public RespServerOptions Clients => new()
     {
-        SavePath = Path.GetFullPath(options.RedisServer?.SavePath ?? Path.Combine(options.Dir, "dump.rdb")),
+        SavePath = SavePath,
         IsEncrypted = key is not null,
         Listen = options.Listen,
         StandaloneListen = options.StandaloneListen,
@@ -110,6 +111,12 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
         Replicas = options.Replicas,
         SplitsByDefault = SplitsByDefault,
         SeasonMs = options.ForecastSeasonMs,
+        Purge = new PurgeSeams
+        {
+            ListStoreDirectories = () => [.. new DirectoryInfo(StoresPath).GetDirectories().Select(each => each.Name)],
+            FindRdbFile = beforeMs => new FileInfo(SavePath) is { Exists: true } file
+                && file.LastWriteTimeUtc < DateTimeOffset.FromUnixTimeMilliseconds(beforeMs) ? file.FullName : null,
+        },
         Standby = new StandbySeams
         {
             Source = SourceOf(options),
@@ -193,6 +200,8 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
     private string HexId => options.Enter is null
         ? BootstrapLayout.HexIdOf(identity.ClusterId, options.Id)
         : BootstrapLayout.HexIdOf(identity.ClusterId, options.Id, identity.Number);
+
+    private string SavePath => Path.GetFullPath(options.RedisServer?.SavePath ?? Path.Combine(options.Dir, "dump.rdb"));
 
     private string StoresPath => Path.Combine(options.Dir, "shards");
 

@@ -193,6 +193,9 @@ internal sealed class ApiWalkthrough(TestCluster cluster, ApiRecorder api)
         await api.GetAsync<ReplicaCountView>("replicas");
         await api.CallAsync<ReplicaCountView>(Put, "replicas", new ReplicaCountRequest(3));
         await api.GetAsync<EncryptionView>("encryption");
+        var purge = new PurgeView(1, false, [new("n1", 3, 1 << 20, "the rewriting of shard 2", "/data/dump.rdb")], []);
+        api.Declare(Post, "purges", body: null, purge);
+        api.Declare(Get, "purges/1", body: null, purge);
         await api.GetAsync<UpgradeView>("upgrade");
         await api.CallAsync<UpgradeView>(Post, "upgrade/finalize");
         await api.GetAsync<CanStopView>("nodes/n2/can-stop");

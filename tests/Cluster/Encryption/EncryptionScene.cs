@@ -64,6 +64,15 @@ public abstract class EncryptionScene : IDisposable
         Assert.Contains(name, client.Call("acl users"));
     }
 
+    private protected static async Task MoveAndSplitAsync(LiveCluster cluster)
+    {
+        using var api = new AdminApi(cluster.AdminPorts);
+        string[] holders = [.. (await api.ShardAsync(1)).Replicas.Select(replica => replica.Node)];
+        var target = Enumerable.Range(1, 3).Select(node => $"n{node}").Except(holders).Single();
+        await CtlAsync(cluster, "migrate", "1", "--from", holders[0], "--to", target, "--watch");
+        await CtlAsync(cluster, "split", "1", "--watch");
+    }
+
     /// <summary>LZ4 keeps the first occurrence of a text as it is, but Base64 does not.</summary>
     protected static string[] FilesWithMarks(string folder)
     {

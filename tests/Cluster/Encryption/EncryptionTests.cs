@@ -58,7 +58,7 @@ public sealed class EncryptionTests : EncryptionScene
         foreach (var round in (string[])["before", "during0", "during1", "during2", "after"])
             await AssertMarksAsync(cluster, round);
         using var api = new AdminApi(cluster.AdminPorts);
-        Assert.DoesNotContain(await api.EventsAsync(), entry => entry.Kind == "corruption");
+        Assert.DoesNotContain(await api.EventsAsync(), entry => entry.Kind == "damage");
     }
 
     [Fact]
@@ -132,14 +132,5 @@ public sealed class EncryptionTests : EncryptionScene
             .AssertRefused(1, shard, "authentication tag");
 
         Task<ToolResult> TryAsync(params string[] words) => Ctl.TryRunAsync(cluster.AdminPorts[0], words);
-    }
-
-    private static async Task MoveAndSplitAsync(LiveCluster cluster)
-    {
-        using var api = new AdminApi(cluster.AdminPorts);
-        string[] holders = [.. (await api.ShardAsync(1)).Replicas.Select(replica => replica.Node)];
-        var target = Enumerable.Range(1, 3).Select(node => $"n{node}").Except(holders).Single();
-        await CtlAsync(cluster, "migrate", "1", "--from", holders[0], "--to", target, "--watch");
-        await CtlAsync(cluster, "split", "1", "--watch");
     }
 }

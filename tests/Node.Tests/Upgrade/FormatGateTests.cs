@@ -55,6 +55,11 @@ public sealed class FormatGateTests
         ["tag ClusterRole 4"] = Features.Standbys,
         ["tag ClusterRole 5"] = Features.Standbys,
         ["tag ClusterRole 6"] = Features.Standbys,
+        ["command shardstore.purge"] = Features.Purges,
+        ["json BeginPurge"] = Features.Purges,
+        ["json ClusterRecord.LastPurge"] = Features.Purges,
+        ["tag ControlKind 72"] = Features.Purges,
+        ["tag ControlKind 73"] = Features.Purges,
         ["version PeerGreeting 6"] = Features.Release16Check,
         ["version UtilizationBlock 7"] = Features.Backlogs,
     };

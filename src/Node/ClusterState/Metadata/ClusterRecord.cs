@@ -73,4 +73,8 @@ public sealed record ClusterRecord(
     /// <summary>Null for a cluster that has always been a primary.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public RoleRecord? Role { get; init; }
+
+    /// <summary>The id of the newest purge, or 0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long LastPurge { get; init; }
 }

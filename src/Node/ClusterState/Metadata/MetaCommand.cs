@@ -56,6 +56,7 @@ namespace ShardStore.Node.ClusterState.Metadata;
 [JsonDerivedType(typeof(SetRole), "role")]
 [JsonDerivedType(typeof(ReseedCluster), "role-reseed")]
 [JsonDerivedType(typeof(CompletePromotion), "role-promote")]
+[JsonDerivedType(typeof(BeginPurge), "purge")]
 public abstract record MetaCommand
 {
     /// <summary>A node exits when it applies a command that it does not know, so a command is proposed only if the

@@ -82,7 +82,7 @@ public sealed class MetaStateMachine : IGroupMachine
         command is not (AppendHistory or RecordEvent or SetPolicy or LoadModel or MoveModel or NoteProposals
             or ApproveRecommendation or KeepApproval or EndApproval or VetoRecommendation or JudgeRecommendation
             or SetLearning or SetUsers or ScriptChange or NoteCrossings or EnableSplits or SetParameters
-            or SetBackup or SetPeerSecret);
+            or SetBackup or SetPeerSecret or BeginPurge);
 
     private MetaResult ApplyCommand(MetaCommand command)
     {
@@ -115,6 +115,7 @@ public sealed class MetaStateMachine : IGroupMachine
             FinalizeUpgrade upgrade => UpgradeLedger.Finalize(Change, upgrade),
             RecoverCluster recover => RecoveryLedger.Apply(Change, recover),
             SetBackup backup => Set(backup),
+            BeginPurge => PurgeLedger.Begin(Change),
             RoleChange role => RoleLedger.Apply(Change, role),
             CreateChangeStream create => ChangeStreamLedger.Create(Change, create),
             DeleteChangeStream delete => ChangeStreamLedger.Delete(Change, delete),

@@ -47,6 +47,9 @@ public sealed record MetaView
     /// <inheritdoc cref="MetaState.FinalizedLevel"/>
     public int FinalizedLevel { get; init; }
 
+    /// <inheritdoc cref="ClusterRecord.LastPurge"/>
+    public long LastPurge { get; init; }
+
     public bool HasAllInitialNodes { get; init; }
 
     /// <inheritdoc cref="ClusterRecord.FoundingNodes"/>

@@ -117,6 +117,13 @@ internal sealed class DecidedCommands
         return found;
     }
 
+    /// <summary>A node that lacks one of the commands up to a position gets a copy of the state from now on.</summary>
+    public void ForgetThrough(ulong position)
+    {
+        while (_kept.TryPeek(out var oldest) && oldest.Position <= position)
+            ForgetOldest();
+    }
+
     private void OnApplied(ulong position, ReadOnlyMemory<byte> command)
     {
         // Some were in the log when the node started.
@@ -126,12 +133,15 @@ internal sealed class DecidedCommands
         _kept.Enqueue(new Decided(position, command));
         _keptBytes += command.Length;
         while (_kept.Count > KeptMax || _keptBytes > KeptBytesMax)
-        {
-            var oldest = _kept.Dequeue();
-            _keptBytes -= oldest.Command.Length;
-            _keptFrom = oldest.Position;
-        }
+            ForgetOldest();
         Tell();
+    }
+
+    private void ForgetOldest()
+    {
+        var oldest = _kept.Dequeue();
+        _keptBytes -= oldest.Command.Length;
+        _keptFrom = oldest.Position;
     }
 
     private void OnReplaced()

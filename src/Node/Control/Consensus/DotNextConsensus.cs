@@ -31,6 +31,7 @@ public sealed class DotNextConsensus : IMetaConsensus, IOrderedState
     private readonly ulong _recovered;
     private ulong _wanted;
     private volatile bool _isDamaged;
+    private MetaGroup _meta = null!;
     private ulong _lastTicket = BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8));
 
     private DotNextConsensus(ReplicaHost host, ReplicaGroup group, OrderedMachine machine, OrderSettings settings)
@@ -67,7 +68,7 @@ public sealed class DotNextConsensus : IMetaConsensus, IOrderedState
         var (group, machine) = new ReplicaFactory(host).OpenMeta(
             alone, settings.FoundingNodes, inner => ordered = new OrderedMachine(inner));
         var consensus = new DotNextConsensus(host, group, ordered!, settings);
-        var meta = new MetaGroup(host.Options.Node, consensus, machine, questions);
+        var meta = consensus._meta = new MetaGroup(host.Options.Node, consensus, machine, questions);
         consensus._follower.RecentVoters = () => meta.ReadLinks().Voters;
         return meta;
     }
@@ -139,6 +140,32 @@ public sealed class DotNextConsensus : IMetaConsensus, IOrderedState
             _order.Remove(change.AddListener);
         else if (change.AddVoter != 0)
             _order.Add(change.AddVoter);
+    }
+
+    /// <summary>A node must also forget the commands that it has in memory, or it would send them to a new node.
+    /// </summary>
+    public void Purge(ulong position, Action<bool> done)
+    {
+        _commands.ForgetThrough(position);
+        if (_order.Log is not { } log)
+        {
+            done(false);
+            return;
+        }
+        if (Members.Voters.Count > 0 && !log.RequireSnapshot((long)position))
+        {
+            // The snapshot needs further entries, and this command changes no record.
+            _meta.Propose(new ReportLeaders([]), _ => done(false));
+            return;
+        }
+        var isErased = false;
+        _host.Background.RunTask(
+            async () => isErased = await log.PurgeAsync((long)position, _host.Background.Stopping),
+            failure =>
+            {
+                _host.NoteBackground(_group, "purging the metadata log", failure);
+                done(isErased);
+            });
     }
 
     /// <summary>DotNext names no successor: this node lets the others elect one.</summary>

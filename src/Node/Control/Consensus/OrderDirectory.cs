@@ -5,8 +5,8 @@ using ShardStore.Storage.Files;
 
 namespace ShardStore.Node.Control.Consensus;
 
-/// <summary>DotNext's files, and their repair when a node starts. A running node works from memory and never reads
-/// them.
+/// <summary>DotNext's files, and their repair when a node starts. A running node works from memory, and only a
+/// purge reads them.
 /// <para>The vote and the voters are restored from their mirrors. Corrupt entries that the metadata already contains
 /// are cut off by a snapshot. Otherwise the log is discarded and fetched again from the leader. The node may have
 /// acknowledged entries that it then lacks, so it takes no part in elections until it has caught up. The file
@@ -84,9 +84,7 @@ internal sealed class OrderDirectory : IDisposable
                 DiscardLog();
                 return;
             }
-            // DotNext reads every name with a hyphen in that directory, so there must be no temporary file.
-            File.WriteAllBytes(Path.Combine(Snapshots.FullName, $"{entry.Index}-{entry.Term}"), [1]);
-            DurableFile.SyncTree(Snapshots.FullName);
+            WriteSnapshot(entry);
         }
         // The only voter commits whatever it has.
         check.CorrectIndexes(Members.Voters.Count == 1 ? long.MaxValue : Math.Max(position, Members.Version));
@@ -97,6 +95,25 @@ internal sealed class OrderDirectory : IDisposable
     {
         if (Key is { } key && !OrderLogEncryption.IsDone(_path))
             OrderLogEncryption.Convert(_path, new OrderLogCheck(LogPath, NewestSnapshot()), key);
+    }
+
+    /// <summary>Erases the commands up to a position, which the metadata on disk must have. DotNext deletes only whole
+    /// files, and never the current one. Returns false if a command remains. No entry may be written meanwhile.
+    /// </summary>
+    public bool PurgeLog(long position)
+    {
+        var check = new OrderLogCheck(LogPath, NewestSnapshot());
+        // A former voter gets no further entry at which DotNext could take a snapshot.
+        if (check.Corruption is null && check.FindLastCoveringEntry(position, Members.Version) is { } entry)
+        {
+            WriteSnapshot(entry);
+            check = new OrderLogCheck(LogPath, NewestSnapshot());
+        }
+        if (check.Corruption is not null)
+            return false;
+        DurableFile.SyncDirectory(Snapshots.FullName);
+        check.EraseUnused();
+        return !check.HasCommandUpTo(position);
     }
 
     /// <summary>The log durably holds everything that a current leader has.</summary>
@@ -112,6 +129,13 @@ internal sealed class OrderDirectory : IDisposable
         Members.Dispose();
         _members.Dispose();
         _vote.Dispose();
+    }
+
+    /// <summary>DotNext reads every name with a hyphen in that directory, so there must be no temporary file.</summary>
+    private void WriteSnapshot(OrderLogCheck.StoredEntry entry)
+    {
+        File.WriteAllBytes(Path.Combine(Snapshots.FullName, $"{entry.Index}-{entry.Term}"), [1]);
+        DurableFile.SyncTree(Snapshots.FullName);
     }
 
     private void DiscardLog()

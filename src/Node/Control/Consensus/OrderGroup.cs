@@ -74,6 +74,9 @@ internal sealed class OrderGroup(int self, OrderSettings settings, IDiskSpace sp
     /// <summary>Null until they have been verified.</summary>
     public OrderDirectory? Files => _files;
 
+    /// <summary>Null until DotNext has started.</summary>
+    public OrderLog? Log => Volatile.Read(ref _cluster)?.AuditTrail as OrderLog;
+
     public bool IsChanging => !_changing.IsCompleted;
 
     /// <summary>With a disk that hangs, DotNext may go on naming this node the leader long after another was elected.

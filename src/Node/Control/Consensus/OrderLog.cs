@@ -21,6 +21,9 @@ internal sealed class OrderLog(
 
     // The log's wait for a flush knows one waiter.
     private readonly SemaphoreSlim _flushing = new(1, 1);
+
+    // A purge must know all entries that are in the files.
+    private readonly SemaphoreSlim _appending = new(1, 1);
     private long _ledTerm;
 
     long IPersistentState.Term => files.Vote.Term;
@@ -36,6 +39,24 @@ internal sealed class OrderLog(
     /// <summary>A node that starts as the only voter leads in its stored term, without an election or an empty
     /// entry.</summary>
     public void LeadAlone() => Volatile.Write(ref _ledTerm, files.Vote.Term);
+
+    /// <inheritdoc cref="OrderMachine.RequireSnapshot"/>
+    public bool RequireSnapshot(long index) => machine.RequireSnapshot(index);
+
+    /// <inheritdoc cref="OrderDirectory.PurgeLog"/>
+    public async Task<bool> PurgeAsync(long position, CancellationToken token)
+    {
+        await _appending.WaitAsync(token).ConfigureAwait(false);
+        try
+        {
+            await FlushAloneAsync(token).ConfigureAwait(false);
+            return files.PurgeLog(position);
+        }
+        finally
+        {
+            _appending.Release();
+        }
+    }
 
     /// <summary>DotNext asks this to find out whether it may vote for a candidate.</summary>
     bool IPersistentState.IsVotedFor(in ClusterMemberId id) => !files.IsRefetching && files.Vote.Allows(id);
@@ -86,17 +107,17 @@ internal sealed class OrderLog(
             await WaitForRoomAsync(EntryBytesLeast, token).ConfigureAwait(false);
             await using var added = new LogEntryProducer<WholeEntry>(
                 Array.ConvertAll(received[known..], entry => OrderLogEncryption.Encrypt(entry, files.Key)));
-            await AppendAsync(added, startIndex + known, skipCommitted, token).ConfigureAwait(false);
+            await _appending.WaitAsync(token).ConfigureAwait(false);
+            try
+            {
+                await AppendAsync(added, startIndex + known, skipCommitted, token).ConfigureAwait(false);
+            }
+            finally
+            {
+                _appending.Release();
+            }
         }
-        await _flushing.WaitAsync(token).ConfigureAwait(false);
-        try
-        {
-            await FlushAsync(token).ConfigureAwait(false);
-        }
-        finally
-        {
-            _flushing.Release();
-        }
+        await FlushAloneAsync(token).ConfigureAwait(false);
         // The leader has nothing more to send, and DotNext has checked that both logs end with the same entry.
         if (received.Length == 0)
             files.OnCaughtUp();
@@ -112,7 +133,15 @@ internal sealed class OrderLog(
         else if (entry.Term != Volatile.Read(ref _ledTerm))
             throw new NotLeaderException();
         await WaitForRoomAsync(entry.Length ?? EntryBytesLeast, token).ConfigureAwait(false);
-        return await AppendAsync(entry, token).ConfigureAwait(false);
+        await _appending.WaitAsync(token).ConfigureAwait(false);
+        try
+        {
+            return await AppendAsync(entry, token).ConfigureAwait(false);
+        }
+        finally
+        {
+            _appending.Release();
+        }
     }
 
     async ValueTask<long> IAuditTrail.CommitAsync(long endIndex, CancellationToken token)
@@ -131,8 +160,24 @@ internal sealed class OrderLog(
     protected override void Dispose(bool disposing)
     {
         if (disposing)
+        {
             _flushing.Dispose();
+            _appending.Dispose();
+        }
         base.Dispose(disposing);
+    }
+
+    private async ValueTask FlushAloneAsync(CancellationToken token)
+    {
+        await _flushing.WaitAsync(token).ConfigureAwait(false);
+        try
+        {
+            await FlushAsync(token).ConfigureAwait(false);
+        }
+        finally
+        {
+            _flushing.Release();
+        }
     }
 
     /// <summary>DotNext truncates its log at the first entry of a request, even if it has that entry. A request that

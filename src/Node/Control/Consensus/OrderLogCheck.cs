@@ -61,11 +61,35 @@ internal sealed class OrderLogCheck
     /// </summary>
     /// <param name="position">The metadata has all commands up to here.</param>
     /// <param name="membersVersion">The stored voters include all changes up to here.</param>
-    public StoredEntry? FindCoveringEntry(long position, long membersVersion) => !_isEndKnown ? null : _entries
-        .TakeWhile(entry => entry.Index <= Math.Min(position, _commitIndex)
-            && (!entry.IsConfiguration || entry.Index <= membersVersion))
-        .Skip(_entries.FindLastIndex(entry => entry.Corruption is not null) + 1)
-        .FirstOrDefault(entry => entry is { Length: > 0, IsConfiguration: false });
+    public StoredEntry? FindCoveringEntry(long position, long membersVersion) => !_isEndKnown ? null
+        : Unneeded(position, membersVersion).Skip(_entries.FindLastIndex(entry => entry.Corruption is not null) + 1)
+            .FirstOrDefault(entry => entry.IsCommand);
+
+    /// <summary>The last command up to which an intact log is no longer needed.</summary>
+    public StoredEntry? FindLastCoveringEntry(long position, long membersVersion) =>
+        Unneeded(position, membersVersion).LastOrDefault(entry => entry.IsCommand);
+
+    public bool HasCommandUpTo(long position) => _entries.Exists(entry => entry.IsCommand && entry.Index <= position);
+
+    /// <summary>Overwrites everything in "data" with zeros, except for the payloads of the entries that are in use.
+    /// </summary>
+    public void EraseUnused()
+    {
+        Invariant.Check(Corruption is null, "all entries of a log are known before the rest is erased");
+        foreach (var path in FilesOf("data"))
+        {
+            var start = long.Parse(Path.GetFileName(path), CultureInfo.InvariantCulture) * OrderLog.DataFileBytes;
+            var (bytes, at) = (Load(path), 0);
+            foreach (var entry in _entries.Where(entry => entry.Length > 0))
+            {
+                Erase(path, bytes, at..OffsetOf(entry.Address));
+                at = OffsetOf(entry.Address + entry.Length);
+            }
+            Erase(path, bytes, at..);
+
+            int OffsetOf(long address) => (int)Math.Clamp(address - start, 0, bytes.Length);
+        }
+    }
 
     /// <summary>The two indexes have no checksum, so each is moved in its safe direction. Intact entries beyond the
     /// last index may have been acknowledged, and are kept. The commit index is lowered to what is known to be
@@ -95,7 +119,7 @@ internal sealed class OrderLogCheck
         foreach (var entry in _entries)
         {
             var payload = PayloadOf(entry)!;
-            payload = entry is { Length: > 0, IsConfiguration: false } ? replace(payload) : payload;
+            payload = entry.IsCommand ? replace(payload) : payload;
             var (path, offset, _) = SlotOf(entry.Index);
             var slot = metadata[path].AsSpan(offset, SlotBytes);
             BinaryPrimitives.WriteInt64LittleEndian(slot[8..], payload.Length);
@@ -121,6 +145,20 @@ internal sealed class OrderLogCheck
 
         byte[] DataFile(string path) => data.GetValueOrDefault(path) ?? (data[path] = new byte[OrderLog.DataFileBytes]);
     }
+
+    /// <summary>The files are sparse, so the zeros at the end are not written.</summary>
+    private static void Erase(string path, byte[] bytes, Range range)
+    {
+        var length = bytes.AsSpan(range).LastIndexOfAnyExcept((byte)0) + 1;
+        if (length == 0)
+            return;
+        using var file = File.OpenHandle(
+            path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite, FileOptions.WriteThrough);
+        RandomAccess.Write(file, new byte[length], range.Start.Value);
+    }
+
+    private IEnumerable<StoredEntry> Unneeded(long position, long membersVersion) => _entries.TakeWhile(entry =>
+        entry.Index <= Math.Min(position, _commitIndex) && (!entry.IsConfiguration || entry.Index <= membersVersion));
 
     private static ulong HashOf(byte[] payload, ReadOnlySpan<byte> header)
     {
@@ -204,6 +242,8 @@ internal sealed class OrderLogCheck
 
     internal sealed record StoredEntry(long Index, long Term, long Length, long Address, bool IsConfiguration)
     {
+        public bool IsCommand => Length > 0 && !IsConfiguration;
+
         /// <summary>If this is set, only the index is certain.</summary>
         public StorageCorruptException? Corruption { get; init; }
     }

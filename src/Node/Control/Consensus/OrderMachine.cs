@@ -21,9 +21,20 @@ internal sealed class OrderMachine(DirectoryInfo directory, IOrderedState state,
     private static readonly TimeSpan s_fetchWait = TimeSpan.FromMilliseconds(20);
     private int _entries;
     private long _bytes;
+    private long _wantedIndex;
 
     /// <inheritdoc cref="OrderSettings.Key"/>
     public EncryptionKey? Key { get; init; }
+
+    private long SnapshotIndex => ((ISnapshotManager)this).Snapshot?.Index ?? 0;
+
+    /// <summary>Returns whether a snapshot covers the index. If not, one is taken at the next command, and DotNext
+    /// completes it at the entry after that.</summary>
+    public bool RequireSnapshot(long index)
+    {
+        Volatile.Write(ref _wantedIndex, index);
+        return SnapshotIndex >= index;
+    }
 
     /// <summary>Returns whether the state has reached the index. If not, the fetch continues in the background.
     /// </summary>
@@ -51,7 +62,8 @@ internal sealed class OrderMachine(DirectoryInfo directory, IOrderedState state,
         await state.ApplyAsync((ulong)entry.Index, OrderLogEncryption.Decrypt(payload, Key), token)
             .ConfigureAwait(false);
         _bytes += payload.Length;
-        if (++_entries < EntriesPerSnapshot && _bytes < BytesPerSnapshot)
+        if (++_entries < EntriesPerSnapshot && _bytes < BytesPerSnapshot
+            && SnapshotIndex >= Volatile.Read(ref _wantedIndex))
             return false;
         (_entries, _bytes) = (0, 0);
         // What lies before a snapshot is cut from this log.

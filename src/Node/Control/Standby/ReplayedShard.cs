@@ -52,6 +52,7 @@ internal sealed class ReplayedShard
     private long _appliedBytes;
     private ulong _verifiedIndex;
     private ulong _maintainedIndex;
+    private long _begunPurge;
 
     public ReplayedShard(
         ReplayStores stores, string directory, IKeyValueStore store, CheckpointState state, ReplayPosition position)
@@ -84,6 +85,12 @@ internal sealed class ReplayedShard
 
     /// <summary>The content is not the state of any entry, so the shard has to be loaded again.</summary>
     public bool IsBroken { get; private set; }
+
+    /// <summary>The newest purge that is complete in this store. Any thread may read it.</summary>
+    public long Purged { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
+    /// <summary>What purges have rewritten. Any thread may read it.</summary>
+    public long RewrittenBytes { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     /// <summary>Returns null if the store has no position, because it was never completely loaded.</summary>
     public static ReplayedShard? Open(ReplayStores stores, string directory)
@@ -175,6 +182,25 @@ internal sealed class ReplayedShard
         if (bytes >= _stores.CheckpointBytes || (hasChanged && mustBeDurable)
             || rounds >= (hasChanged || stored > 0 ? CheckpointRounds : IdleCheckpointRounds))
             Checkpoint();
+    }
+
+    /// <summary>Takes the next steps of a purge, once the primary's deletions up to its start have been replayed.
+    /// </summary>
+    public void Purge(long id, long beganMs)
+    {
+        if (Purged >= id || UntilMs < beganMs)
+            return;
+        var store = Store.Maintenance;
+        if (_begunPurge != id)
+            store?.BeginPurge();
+        _begunPurge = id;
+        for (var step = 0; step < MaintenanceStepsMax && store?.PollPurge() == PurgeStage.Rewriting; step++)
+            RewrittenBytes += store.RunPurgeStep();
+        var stage = store?.PollPurge() ?? PurgeStage.Done;
+        if (stage == PurgeStage.AwaitsCheckpoint && Store.Damage is null)
+            Checkpoint();
+        if (stage == PurgeStage.Done)
+            Purged = id;
     }
 
     public void Checkpoint()

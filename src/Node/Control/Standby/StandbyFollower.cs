@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Archive;
+using ShardStore.Node.Control.Purging;
 using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Storage;
@@ -25,6 +26,7 @@ internal sealed partial class StandbyFollower(MetadataAccess access, BackupSeams
     private readonly Queue<Action> _handovers = new();
     private Action? _cancelLoad;
     private (long NextMicros, long PromotedMs) _round;
+    private (long Id, long BeganMs) _purge;
 
     /// <summary>Before the loop runs: keeps a directory of an earlier process until the metadata says whether it is
     /// still needed.</summary>
@@ -66,6 +68,18 @@ internal sealed partial class StandbyFollower(MetadataAccess access, BackupSeams
             Array.ForEach(former, Delete);
     }
 
+    /// <inheritdoc cref="NodePurge.ContinueStandby"/>
+    public StoreProgress ContinuePurge(long id, long beganMs)
+    {
+        _purge = (id, beganMs);
+        var left = _entries.Values.Where(entry => !(entry.Shard?.Purged >= id)).ToArray();
+        var waitsFor = left.Length == 0 ? null : Array.Exists(left, entry => entry.Report.UntilMs < beganMs)
+            ? "the standby to replay the primary's writes up to the purge" : "the rewriting of the standby's shards";
+        return new StoreProgress(
+            left.Length, waitsFor, _entries.Values.Sum(entry => entry.Shard?.RewrittenBytes ?? 0),
+            [.. _entries.Keys.Select(ReplicaIdentity.SeedDirectoryOf)]);
+    }
+
     /// <inheritdoc cref="SeedSource"/>
     public void TakeSeed(ReplicaHost host, ShardRecord shard, Action<IKeyValueStore?> done) =>
         host.Tell(access.Host, () => HandOver(shard, store => access.Host.Tell(host, () => done(store))));
@@ -85,6 +99,7 @@ internal sealed partial class StandbyFollower(MetadataAccess access, BackupSeams
     private void Replay(StandbyRecord standby, Entry[] entries)
     {
         var (level, promotedMs) = (access.Meta.State.FinalizedLevel, standby.Promotion?.TimeMs ?? 0);
+        var purge = promotedMs > 0 ? default : _purge;
         Lend(entries, isLent: true);
         _replaying.Run(standby, ReplayAsync, () =>
         {
@@ -103,13 +118,14 @@ internal sealed partial class StandbyFollower(MetadataAccess access, BackupSeams
             var replay = new ArchiveReplay(view, _stores, timeMs);
             await replay.RunAsync(entries.Select(entry => entry.Shard!), stop);
             foreach (var entry in entries)
-                Maintain(entry, replay, timeMs, mustBeDurable: promotedMs > 0);
+                Maintain(entry, replay, timeMs, mustBeDurable: promotedMs > 0, purge);
         }
     }
 
     /// <summary>A shard that cannot get past a corrupt object continues from a later snapshot. After a gap, it keeps
     /// its store until the time has moved on.</summary>
-    private void Maintain(Entry entry, ArchiveReplay replay, long timeMs, bool mustBeDurable)
+    private void Maintain(
+        Entry entry, ArchiveReplay replay, long timeMs, bool mustBeDurable, (long Id, long BeganMs) purge)
     {
         var (shard, archived) = (entry.Shard!, replay.Find(entry.Shard!.Source));
         try
@@ -118,6 +134,8 @@ internal sealed partial class StandbyFollower(MetadataAccess access, BackupSeams
                 shard.Verify(archived);
             if (!shard.IsBroken)
                 shard.Maintain(mustBeDurable);
+            if (!shard.IsBroken)
+                shard.Purge(purge.Id, purge.BeganMs);
         }
         catch (Exception failure) when (ReplayStores.IsLocal(failure))
         {

@@ -48,6 +48,10 @@ public interface IMetaConsensus : IAsyncDisposable
     /// <summary>For the leader. What is not done by the next look is asked for again.</summary>
     void Change(MetaMemberChange change);
 
+    /// <summary>Erases the commands up to a position wherever this node keeps them outside of group 0. <paramref
+    /// name="done"/> is called on the loop, with false if some remain and the call has to be repeated.</summary>
+    void Purge(ulong position, Action<bool> done) => done(true);
+
     /// <summary>For the leader: lets that node lead.</summary>
     void HandOver(int node);
 }

@@ -67,6 +67,7 @@ public sealed class MetaGroup(
         Changes = ChangeStreamLedger.CatalogOf(state.Cluster),
         Level = state.Level,
         FinalizedLevel = state.FinalizedLevel,
+        LastPurge = state.Cluster?.LastPurge ?? 0,
         HasAllInitialNodes = state.HasAllInitialNodes,
         Events = [.. state.Events.Values],
         Parameters = state.Cluster?.Parameters ?? [],

@@ -45,4 +45,6 @@ public enum ControlKind : byte
     ReportLinks = 63,
     ReportStandby = 70,
     ReportQuiet = 71,
+    ContinuePurge = 72,
+    PreparePurge = 73,
 }

@@ -61,6 +61,10 @@ internal sealed class AdminProblem(int status, string kind, string title, string
         404, "unknown-reshard", "No such split or merge",
         $"split or merge '{id}': does not exist; known ids are {Ranges(known)}");
 
+    public static AdminProblem UnknownPurge(string id, long last) => new(
+        404, "unknown-purge", "No such purge",
+        $"purge '{id}': does not exist; " + (last == 0 ? "none has been started" : $"the newest is {last}"));
+
     public static AdminProblem UnknownMigration(string id, IEnumerable<long> known) => new(
         404, "unknown-migration", "No such migration",
         $"migration '{id}': does not exist; known ids are {Listed(known.Select(number => number.ToString()))}");

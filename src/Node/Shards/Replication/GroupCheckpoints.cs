@@ -141,6 +141,16 @@ public sealed class GroupCheckpoints(ReplicaHost host, ReplicaGroup group, LogIn
             _wanted = true;
     }
 
+    /// <summary>Cuts the log up to an entry as soon as no follower and no backup needs it, and asks for the checkpoint
+    /// that this takes. Must be repeated until the cut is durable.</summary>
+    public void CutThrough(ulong position)
+    {
+        if (_checkpointed.Value >= position)
+            Cut(CutFor(position));
+        else if (!_running)
+            _wanted = true;
+    }
+
     /// <summary>Called at each tick.</summary>
     public void Poll(long nowMicros)
     {

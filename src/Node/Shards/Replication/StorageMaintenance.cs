@@ -146,7 +146,7 @@ internal sealed class StorageMaintenance(ReplicaHost host)
         var isQuiet = host.Pump.CommittedBatches - _batchesSeen <= 1 && host.Pump.BusyMicros(nowMicros) == 0;
         _batchesSeen = host.Pump.CommittedBatches;
         // The log learns that space is scarce only with a commit.
-        var mayShrink = host.Log.CanShrink || (host.Space.IsScarce && !host.Log.IsSpaceScarce);
+        var mayShrink = host.Log.CanShrink || host.Log.IsPurging || (host.Space.IsScarce && !host.Log.IsSpaceScarce);
         if (isQuiet && mayShrink && host.Space.HasRoomFor(0, DiskUse.Compaction) && host.Groups is [var first, ..])
             first.RewriteState();
     }

@@ -73,6 +73,7 @@ namespace ShardStore.Node.Interfaces.Admin.Contracts;
 [JsonSerializable(typeof(ReplicaCountRequest))]
 [JsonSerializable(typeof(UpgradeView))]
 [JsonSerializable(typeof(EncryptionView))]
+[JsonSerializable(typeof(PurgeView))]
 [JsonSerializable(typeof(EntryRequest))]
 [JsonSerializable(typeof(EntryView))]
 [JsonSerializable(typeof(SessionRequest))]

@@ -3,11 +3,13 @@ using DotNext.Net.Cluster.Consensus.Raft;
 using ShardStore.Node.Control.Consensus;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Storage.Encryption;
+using ShardStore.Tests;
 
 namespace ShardStore.Node.Tests.Ordering;
 
-/// <summary>The conversion of a log that spans several files, and whose last entries are not committed.</summary>
-public sealed class OrderLogEncryptionTests : IDisposable, IOrderedState
+/// <summary>The conversion and the purge of a log that spans several files, and whose last entries are not committed.
+/// </summary>
+public sealed class OrderLogRewriteTests : IDisposable, IOrderedState
 {
     private const int Entries = 100;
     private const int Committed = 90;
@@ -29,14 +31,7 @@ public sealed class OrderLogEncryptionTests : IDisposable, IOrderedState
     [InlineData("never", Committed)]
     public async Task Every_command_survives_and_none_stays_readable(string crash, int snapshot)
     {
-        await OpenAsync(key: null, async log =>
-        {
-            for (var index = 1; index <= Entries; index++)
-                await log.AppendAsync(EntryOf(index));
-            await log.FlushAsync();
-            await log.CommitAsync(Committed);
-            await log.WaitForApplyAsync(Committed);
-        });
+        await OpenAsync(key: null, FillAsync);
         if (snapshot > 0)
             await File.WriteAllBytesAsync(PathOf($"snapshots/{snapshot}-1"), [1]);
         Assert.NotEmpty(PlaintextFiles());
@@ -59,6 +54,35 @@ public sealed class OrderLogEncryptionTests : IDisposable, IOrderedState
         Assert.Equal([PathOf("log"), PathOf("snapshots")], Directory.GetDirectories(_folder).Order());
     }
 
+    [Theory]
+    [InlineData(40)]
+    [InlineData(Committed)]
+    public async Task A_purge_erases_the_committed_commands_up_to_its_position_and_no_others(int position)
+    {
+        await OpenAsync(key: null, async log =>
+        {
+            await FillAsync(log);
+            await Waiting.UntilAsync(
+                () => log.PurgeAsync(position, default), TimeSpan.FromMinutes(1), () => "commands remain");
+            await log.AppendAsync(EntryOf(Entries + 1));
+            await log.FlushAsync();
+        });
+        var stored = string.Concat(PlaintextFiles().Select(File.ReadAllText));
+        Assert.Equal(
+            Enumerable.Sequence(position + 1, Entries + 1, 1),
+            Enumerable.Range(1, Entries + 1).Where(index => stored.Contains($"secret {index} ")));
+        _applied.Clear();
+
+        await OpenAsync(key: null, async log =>
+        {
+            Assert.False(await log.PurgeAsync(Entries, default));
+            await log.CommitAsync(Entries + 1);
+            await log.WaitForApplyAsync(Entries + 1);
+        });
+
+        Assert.Equal(Enumerable.Sequence((ulong)position + 1, Entries + 1UL, 1UL), _applied);
+    }
+
     Task IOrderedState.ApplyAsync(ulong position, byte[] command, CancellationToken token)
     {
         Assert.True(EntryOf((int)position).Content.Span.SequenceEqual(command), $"command {position} has changed");
@@ -74,6 +98,15 @@ public sealed class OrderLogEncryptionTests : IDisposable, IOrderedState
 
     private static WholeEntry EntryOf(int index) =>
         new(Encoding.ASCII.GetBytes($"secret {index}".PadRight(50_000)), Term: 1, null, IsConfiguration: false);
+
+    private static async Task FillAsync(OrderLog log)
+    {
+        for (var index = 1; index <= Entries; index++)
+            await log.AppendAsync(EntryOf(index));
+        await log.FlushAsync();
+        await log.CommitAsync(Committed);
+        await log.WaitForApplyAsync(Committed);
+    }
 
     private string PathOf(string name) => Path.Combine(_folder, name);
 

@@ -1,0 +1,123 @@
+using System.Runtime.ExceptionServices;
+using ShardStore.Node.Coordination.Cluster;
+using ShardStore.Node.Shards.Replication;
+using ShardStore.Storage;
+using ShardStore.Storage.Background;
+
+namespace ShardStore.Node.Control.Purging;
+
+/// <summary>Purges one store of a replica. It waits until the replica has applied its leader's
+/// <see cref="PurgeBarrier"/>, rewrites the store with spare CPU, and cuts the log up to the barrier. Owned by the
+/// replica's loop.</summary>
+internal sealed class ReplicaPurge(MetaLink meta, ReplicaGroup group, long purge)
+{
+    private const long AskMicros = 250_000;
+    private const long SliceMicros = 5_000;
+    private const int StepsPerSliceMax = 64;
+
+    private readonly IKeyValueStore _store = group.Machine.Store;
+
+    // The metadata has applied its part of the purge before this is created.
+    private ulong _barrier = group.Shard is null ? group.Raft.AppliedIndex.Value : 0;
+    private long _nextAskMicros;
+    private bool _isAsking;
+    private PurgeStage? _stage;
+
+    /// <summary>Null once the replica is purged.</summary>
+    public string? WaitsFor { get; private set; } = "its turn";
+
+    public long RewrittenBytes { get; private set; }
+
+    public bool IsRewriting => _stage is PurgeStage.Rewriting or PurgeStage.AwaitsCheckpoint && MayRun;
+
+    /// <summary>A store that was received from another node may have all its deleted data.</summary>
+    public bool IsOutdated => group.Stopped || group.Machine.Store != _store;
+
+    private ReplicaHost Host => meta.Host;
+
+    private bool MayRun => !IsOutdated && group.IsServing && !group.IsBroken && Host.Damage.IsSound(group);
+
+    private string Name => group.Shard is null ? "the metadata" : $"shard {group.Id}";
+
+    /// <param name="nowMicros">The loop's time.</param>
+    /// <param name="mayBegin">No other store of the loop is being rewritten.</param>
+    public void Tick(long nowMicros, bool mayBegin)
+    {
+        if (!MayRun)
+            WaitsFor = group.IsServing ? $"the repair of {Name}" : $"the split or merge of {Name}";
+        else if (_barrier == 0)
+            AskLeader(nowMicros);
+        else if (group.Checkpoints.Applied.Value < _barrier)
+            WaitsFor = $"the replica of {Name} to catch up";
+        else if (_stage is null && !mayBegin)
+            WaitsFor = "its turn";
+        else if (_stage == PurgeStage.Done)
+            CutLog();
+        else if (!group.Applier.IsBusy)
+            PurgeStore(_store.Maintenance);
+    }
+
+    private void AskLeader(long nowMicros)
+    {
+        WaitsFor = group.LeaderNode == 0 ? $"a leader of {Name}" : $"the leader of {Name} to delete expired data";
+        if (_isAsking || nowMicros < _nextAskMicros || group.LeaderNode == 0)
+            return;
+        _isAsking = true;
+        meta.Ask(group.LeaderNode, PurgeQuestions.Prepare, new((int)group.Id, purge), answer =>
+        {
+            _isAsking = false;
+            _nextAskMicros = Host.NowMicros + AskMicros;
+            _barrier = answer.Value;
+        });
+    }
+
+    private void PurgeStore(IStoreMaintenance? store)
+    {
+        if (_stage is null)
+            store?.BeginPurge();
+        _stage = store?.PollPurge() ?? PurgeStage.Done;
+        WaitsFor = _stage == PurgeStage.AwaitsReaders ? $"a backup or a copy that reads {Name}"
+            : Host.Space.IsLow ? "free disk space" : $"the rewriting of {Name}";
+        if (_stage == PurgeStage.AwaitsCheckpoint && !group.Checkpoints.IsRunning)
+            group.Checkpoints.Want();
+        if (_stage == PurgeStage.Rewriting && Host.Background.TryAdmit(WorkPriority.Upkeep))
+            RunSlice(store!);
+        Host.MarkDirty(group);
+    }
+
+    /// <summary>The shard's requests wait during a slice.</summary>
+    private void RunSlice(IStoreMaintenance store)
+    {
+        if (!group.Machine.MayRunInBackground)
+        {
+            RewrittenBytes += Rewrite(store, SliceMicros / 5);
+            return;
+        }
+        var bytes = 0L;
+        group.Applier.RunInBackground(() => bytes = Rewrite(store, SliceMicros), failure =>
+        {
+            if (failure is not null)
+                ExceptionDispatchInfo.Throw(failure);
+            RewrittenBytes += bytes;
+        }, (work, done) => Host.Background.RunNow(WorkPriority.Upkeep, work, done));
+    }
+
+    private long Rewrite(IStoreMaintenance store, long micros)
+    {
+        var (bytes, endMicros) = (0L, Host.NowMicros + micros);
+        for (var step = 0; step < StepsPerSliceMax && Host.NowMicros < endMicros; step++)
+            bytes += store.RunPurgeStep();
+        return bytes;
+    }
+
+    /// <summary>The barrier's own entry has no deleted data, and a continuous backup keeps the last entry.</summary>
+    private void CutLog()
+    {
+        var last = _barrier - 1;
+        group.Checkpoints.CutThrough(last);
+        Host.MarkDirty(group);
+        WaitsFor = Host.Log.Base(group.Id).Position >= last ? null
+            : group.Shard is { } shard && Host.Archive.CutLimit(shard.ShardId) < last
+                ? $"the continuous backup to archive the log of {Name}" : $"the other replicas of {Name} to catch up";
+    }
+}
