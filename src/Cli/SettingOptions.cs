@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using ShardStore.Cli.Settings;
 
 namespace ShardStore.Cli;
@@ -39,16 +40,34 @@ internal sealed class SettingOptions
         return given;
     }
 
+    /// <summary>All values that the command line gives for a repeatable setting.</summary>
+    public T[] GetAll<T>(ParseResult parsed, Setting<T> setting)
+    {
+        var tokens = parsed.GetResult(_options.Single(each => each.Setting == setting).Option)?.Tokens ?? [];
+        return [.. tokens.Select(token => new SettingValues(
+            new Dictionary<string, string> { [setting.Name] = token.Value }, _ => null, file: null).Get(setting))];
+    }
+
     private static Option OptionOf(Setting setting)
     {
         var name = "--" + setting.Name;
         if (setting.IsFlag)
             return new Option<bool>(name) { Description = setting.Help, Arity = ArgumentArity.ZeroOrOne };
-        return new Option<string>(name)
-        {
-            Description = $"{setting.Help} Allowed: {setting.Allowed}. Default: {setting.DefaultText}.",
-            HelpName = setting.Unit,
-            Arity = ArgumentArity.ExactlyOne,
-        };
+        Option option = setting.IsRepeatable ? new Option<string[]>(name) : new Option<string>(name);
+        option.Description = $"{setting.Help} Allowed: {setting.Allowed}. Default: {setting.DefaultText}.";
+        option.HelpName = setting.Unit;
+        option.Arity = setting.IsRepeatable ? ArgumentArity.OneOrMore : ArgumentArity.ExactlyOne;
+        if (setting.IsRepeatable)
+            option.Validators.Add(RequireValues);
+        return option;
+    }
+
+    /// <summary>If a shell variable is empty, the parser takes the next option for the value, which drops both.
+    /// </summary>
+    private static void RequireValues(OptionResult given)
+    {
+        if (given.Tokens.Count < given.IdentifierTokenCount
+            || given.Tokens.Any(token => token.Value.StartsWith("--", StringComparison.Ordinal)))
+            given.AddError($"{given.Option.Name} needs a value that does not begin with '--'");
     }
 }

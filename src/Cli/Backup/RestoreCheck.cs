@@ -14,6 +14,9 @@ internal sealed class RestoreCheck(
     /// <summary>The size of the keys and values that will be restored.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>The number of keys that only the exclusions keep from being restored.</summary>
+    public long Excluded { get; private set; }
+
     /// <summary>Returns the databases in which keys will be restored. The first group is read last and stays open,
     /// which saves unpacking it again.</summary>
     public async Task<int[]> RunAsync(IReadOnlyList<ShardGroup> groups)
@@ -42,6 +45,7 @@ internal sealed class RestoreCheck(
             foreach (var (database, key) in found.Examples)
                 _examples[database] = key;
             Bytes += found.Bytes;
+            Excluded += found.Excluded;
         }
         progress.Add(shard.Bytes);
         return unpacked;
@@ -53,12 +57,19 @@ internal sealed class RestoreCheck(
 
         public long Bytes { get; private set; }
 
+        public long Excluded { get; private set; }
+
         public void Visit(
             KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs, ulong sequence)
         {
             stop.ThrowIfCancellationRequested();
-            if (space.Kind != KeySpace.User || KeyTypes.Of(sequence) == KeyType.Unfinished || !rules.Selects(key))
+            if (space.Kind != KeySpace.User || KeyTypes.Of(sequence) == KeyType.Unfinished || !rules.Matches(key))
                 return;
+            if (rules.Exclusions?.Contains(key) == true)
+            {
+                Excluded++;
+                return;
+            }
             if (!Examples.ContainsKey(space.Database))
                 Examples[space.Database] = key.ToArray();
             if (expireAtMs == 0 || expireAtMs > nowMs)

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using ShardStore.Node.Control.Archive;
 using ShardStore.Storage.Files;
 
@@ -17,6 +18,10 @@ internal sealed record RestorePosition(string IntoClusterId, long AtMs, int Shar
 
     /// <summary>All runs so far have had --verify.</summary>
     public bool? IsVerified { get; init; }
+
+    /// <summary>The <see cref="KeyExclusions.Digest"/>. Earlier releases reject a record that has one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Exclusions { get; init; }
 }
 
 /// <summary>Records how far a restore has come, in a file in its temporary directory, for `--resume`.</summary>
@@ -34,6 +39,7 @@ internal sealed class RestoreJournal(RestoreOptions options)
         AtText = options.AtText ?? "latest",
         Merges = options.Merge,
         IsVerified = options.Verify,
+        Exclusions = options.Exclusions?.Digest,
     };
 
     /// <summary>Returns where to continue so that the options of this run hold for all shards.</summary>
@@ -46,6 +52,11 @@ internal sealed class RestoreJournal(RestoreOptions options)
         {
             throw new BackupException($"--at '{at}': the unfinished restore is of {RestoreWindow.Format(saved.AtMs)}; "
                 + "omit --at to finish it, or delete the keys that it has written and start again without --resume");
+        }
+        if (saved.Exclusions != options.Exclusions?.Digest)
+        {
+            throw new BackupException("--resume: the unfinished restore has other exclusions; repeat its --exclude and "
+                + "--exclude-file, or delete the keys that it has written and start again without --resume");
         }
         var resumed = saved with { Merges = options.Merge, IsVerified = options.Verify && saved.IsVerified != false };
         // Without a pattern, --merge does not change how keys are written, and --verify also covers finished shards.

@@ -30,6 +30,8 @@ internal sealed record RestoreOptions
     /// <summary>Restores only the keys that match this pattern, into a cluster that may be in use.</summary>
     public string? Match { get; init; }
 
+    public KeyExclusions? Exclusions { get; init; }
+
     public bool IsDryRun { get; init; }
 
     /// <summary>The most shards that are restored at the same time.</summary>
@@ -54,5 +56,10 @@ internal sealed record KeyRules(byte[]? Pattern, bool KeepsExisting, bool Compar
     /// <summary>The existing keys are those that an earlier run has written, so they must match the backup.</summary>
     public bool ComparesKept { get; init; }
 
-    public bool Selects(ReadOnlySpan<byte> key) => Pattern is null || Glob.IsMatch(Pattern, key);
+    public KeyExclusions? Exclusions { get; init; }
+
+    public bool Selects(ReadOnlySpan<byte> key) => Matches(key) && Exclusions?.Contains(key) != true;
+
+    /// <summary>Whether the key would be selected if there were no exclusions.</summary>
+    public bool Matches(ReadOnlySpan<byte> key) => Pattern is null || Glob.IsMatch(Pattern, key);
 }

@@ -30,6 +30,9 @@ internal sealed record RestoreReport
     /// <summary>Keys that were not written because the cluster has them.</summary>
     public required long KeysKept { get; init; }
 
+    /// <summary>Keys of the backup that --exclude or --exclude-file has left out.</summary>
+    public required long KeysExcluded { get; init; }
+
     /// <summary>Nothing was written, and the counts say what would have been.</summary>
     public required bool IsDryRun { get; init; }
 

@@ -16,9 +16,13 @@ internal sealed class RestoreRun(RestoreOptions options, WorkProgress progress)
 
     private readonly KeyRules _rules = new(
         options.Match is null ? null : Encoding.UTF8.GetBytes(options.Match),
-        KeepsExisting: options.Match is not null && !options.Merge, options.Verify, options.IsDryRun);
+        KeepsExisting: options.Match is not null && !options.Merge, options.Verify, options.IsDryRun)
+    {
+        Exclusions = options.Exclusions,
+    };
 
     private int[] _databases = [];
+    private long _excluded;
 
     public async Task<RestoreReport> RunAsync(CancellationToken stop)
     {
@@ -40,6 +44,7 @@ internal sealed class RestoreRun(RestoreOptions options, WorkProgress progress)
         {
             var check = new RestoreCheck(target, _rules, progress, stop);
             _databases = await check.RunAsync(groups);
+            _excluded = check.Excluded;
             if (!options.IsDryRun)
                 await metadata.BeginAsync(first, stop);
             if (isEmpty && !options.IsDryRun)
@@ -144,6 +149,7 @@ internal sealed class RestoreRun(RestoreOptions options, WorkProgress progress)
             PolicyRestored = metadata.RestoresPolicy && !options.IsDryRun,
             SettingsRestored = metadata.SettingsRestored,
             KeysKept = _tally.Kept,
+            KeysExcluded = _excluded,
             IsDryRun = options.IsDryRun,
             UserBytes = _tally.UserBytes,
             Seconds = progress.Seconds,

@@ -19,11 +19,27 @@ internal static class RestoreCommand
         DefaultWords = "all keys",
     };
 
+    private static readonly Setting<string> Exclude = Match with
+    {
+        Name = "exclude",
+        Help = "Leave out the matching keys, in all databases. Can be repeated.",
+        DefaultWords = "none",
+        IsRepeatable = true,
+    };
+
+    private static readonly Setting<string> ExcludeFile = SettingKinds.Path("exclude-file",
+        "Leave out the keys in this file, which has one exact name per line. Can be repeated.") with
+    {
+        DefaultWords = "none",
+        IsRepeatable = true,
+    };
+
     private static readonly Setting<bool> DryRun = SettingKinds.Flag("dry-run",
         "Check the backup and the cluster, count the keys that would be written, and change nothing.");
 
     private static readonly Setting<bool> Resume = SettingKinds.Flag("resume",
-        "Continue an interrupted restore, at the time that it had chosen. Another --at is refused.");
+        "Continue an interrupted restore, at the time that it had chosen. Another --at or other exclusions are "
+        + "refused.");
 
     private static readonly Setting<int> Jobs = SettingKinds.Whole(
         "jobs", "count", Math.Clamp(Environment.ProcessorCount / 2, 1, 8), (1, 64),
@@ -56,8 +72,8 @@ internal static class RestoreCommand
         var options = new SettingOptions(
             command,
             [
-                .. BackupSourceSettings.All, Match, Merge, DryRun, Resume, Verify, WithUsers, WithPolicy, WithSettings,
-                Jobs, .. ClientTls.OfCertificate,
+                .. BackupSourceSettings.All, Match, Exclude, ExcludeFile, Merge, DryRun, Resume, Verify, WithUsers,
+                WithPolicy, WithSettings, Jobs, .. ClientTls.OfCertificate,
             ]);
         command.SetAction(async (parsed, stop) =>
         {
@@ -70,6 +86,7 @@ internal static class RestoreCommand
                 Tls = ClientTls.Read(new SettingValues(options.Given(parsed), environment, file: null)),
                 TemporaryDirectory = BackupSourceSettings.TemporaryDirectoryOf(values),
                 Match = values.TryGet(Match, out var pattern) ? pattern : null,
+                Exclusions = ExclusionsOf(options.GetAll(parsed, Exclude), options.GetAll(parsed, ExcludeFile)),
                 IsDryRun = values.Get(DryRun),
                 Jobs = values.Get(Jobs),
                 Resumes = values.Get(Resume),
@@ -84,17 +101,21 @@ internal static class RestoreCommand
                 parsed, session.AsJson, (progress, token) => new RestoreRun(asked, progress).RunAsync(token), stop);
             parsed.InvocationConfiguration.Output.WriteLine(session.AsJson
                 ? JsonSerializer.Serialize(report, BackupJson.Default.RestoreReport)
-                : Text(report));
+                : Text(report, asked.Exclusions is not null));
             return ExitCode.Done;
         });
         return command;
     }
 
-    private static string Text(RestoreReport report) =>
+    private static KeyExclusions? ExclusionsOf(string[] patterns, string[] files) => patterns.Length + files.Length == 0
+        ? null : new KeyExclusions(patterns, files.SelectMany(path => KeyListFile.Read(ExcludeFile.Name, path)));
+
+    private static string Text(RestoreReport report, bool hasExclusions) =>
         (report.IsDryRun ? "would restore" : "restored")
         + $" {report.KeysWritten} keys of {report.Shards} shards from {report.Directory} "
         + $"({Quantity.Bytes(report.UserBytes)}); {report.KeysExpired} expired, {report.KeysReadBack} read back"
         + (report.KeysKept > 0 ? $", {report.KeysKept} existing keys kept" : "")
+        + (hasExclusions ? $", {report.KeysExcluded} keys excluded" : "")
         + (report.ValuesCompared ? ", values and TTLs compared, " : ", ")
         + $"{Quantity.Seconds(report.Seconds)}, {Quantity.Bytes(report.UserBytes / report.Seconds)}/s";
 }

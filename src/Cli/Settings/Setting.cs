@@ -17,6 +17,9 @@ public abstract record Setting(string Name, string Unit, string Allowed, string 
     /// <summary>True for a setting that stands for "true" when it is given without a value.</summary>
     public bool IsFlag { get; init; }
 
+    /// <summary>The command line may give it several times, and each value counts.</summary>
+    public bool IsRepeatable { get; init; }
+
     public static string VariableOf(string name) => "SHARDSTORE_" + name.Replace('-', '_').ToUpperInvariant();
 }
 

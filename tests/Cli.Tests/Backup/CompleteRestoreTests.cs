@@ -81,6 +81,27 @@ public sealed class CompleteRestoreTests(RestoreNode node)
     }
 
     [Fact]
+    public async Task Excluded_keys_of_any_size_and_database_are_left_out_and_counted()
+    {
+        using var client = await node.ConnectToEmptyAsync();
+        client.Pipeline(Enumerable.Repeat(0, 300).Select(_ => "rpush ann:jobs " + s_long[..1000]));
+        client.Pipeline("set bob 1", "set c* 1", "set cy 1", "set dan 1", $"rpush {StagedKey.NameFor("bob"u8)} x");
+        client.Pipeline("select 3", "set bob 3", "select 0");
+        var (backup, list) = (await node.BackUpAsync(), node.NewPath());
+        await File.WriteAllTextAsync(list, "\uFEFFbob\r\n\r\nc*\r\nunknown");
+        string[] exclusions = ["--exclude", "ann:*", "--exclude-file", list, "--exclude", "d?n"];
+        client.Call("flushall");
+
+        Assert.Matches("restored 1 keys.* 6 keys excluded", await node.RestoreAsync("", backup, exclusions));
+        Assert.Equal(["[\"cy\"]", "+OK", ":0", "+OK"], client.Pipeline("keys *", "select 3", "dbsize", "select 0"));
+
+        client.Call("set bob new");
+        await node.RestoreAsync("", backup, [.. exclusions, "--merge", "--verify"]);
+        Assert.Equal([":2", "\"new\""], client.Pipeline("dbsize", "get bob"));
+        Assert.Contains(" 1 keys excluded", await node.RestoreAsync("", backup, [.. exclusions, "--match", "c*"]));
+    }
+
+    [Fact]
     public async Task Functions_that_cannot_be_read_fail_the_restore_after_the_keys()
     {
         using var client = await node.ConnectToEmptyAsync();

@@ -1,3 +1,4 @@
+using System.Text;
 using ShardStore.Cli.Backup;
 
 namespace ShardStore.Cli.Tests.Backup;
@@ -48,6 +49,29 @@ public sealed class RestoreJournalTests : IDisposable
             Assert.Equal(shardsDone, journal.Resume().ShardsDone);
         else
             Assert.Contains(expected, Assert.Throws<BackupException>(journal.Resume).Message);
+    }
+
+    [Theory]
+    [InlineData("a* b*", "x y", true)]
+    [InlineData("b* a* a*", "y x y", true)]
+    [InlineData("a*", "x y", false)]
+    [InlineData("a* b*", "x y z", false)]
+    [InlineData("a* b* x", "y", false)]
+    [InlineData("", "", false)]
+    public void Other_exclusions_are_refused(string patterns, string names, bool isAccepted)
+    {
+        Interrupt(Excluding("a* b*", "x y"));
+        var journal = new RestoreJournal(Excluding(patterns, names));
+
+        if (isAccepted)
+            Assert.Equal(2, journal.Resume().ShardsDone);
+        else
+            Assert.Contains("other exclusions", Assert.Throws<BackupException>(journal.Resume).Message);
+
+        RestoreOptions Excluding(string globs, string keys) => Options("") with
+        {
+            Exclusions = globs == "" ? null : new(globs.Split(' '), keys.Split(' ').Select(Encoding.UTF8.GetBytes)),
+        };
     }
 
     [Fact]

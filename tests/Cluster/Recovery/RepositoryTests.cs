@@ -75,6 +75,8 @@ public sealed class RepositoryTests(FlushedCluster clusters) : IClassFixture<Flu
         using var client = await clusters.Source.ConnectStandaloneAsync();
         var dry = await RestoreAsync(clusters.Source, "--match", "cart:*", "--dry-run");
         Assert.Matches("would restore 5 keys.*1 existing keys kept", dry.Checked());
+        dry = await RestoreAsync(clusters.Source, "--match", "cart:*", "--exclude", "*:l*", "--dry-run");
+        Assert.Matches("would restore 3 keys.* 2 keys excluded", dry.Checked());
         Assert.Equal(":1", client.Call("DBSIZE"));
 
         (await RestoreAsync(clusters.Source, "--match", "cart:*", "--verify")).Checked();
