@@ -14,8 +14,8 @@ internal static class RemoveCommand
             var name = Arguments.Get(Arguments.Node, parsed.GetValue(node));
             using var session = open(parsed);
             await session.Client.DeleteAsync($"nodes/{name}", stop);
-            parsed.InvocationConfiguration.Output.WriteLine(
-                session.AsJson ? "{}" : $"{name} was removed from the cluster; its process can be stopped");
+            parsed.InvocationConfiguration.Output.WriteLine(session.AsJson ? "{}"
+                : $"{name} was removed from the cluster; if it is running, it deletes its data and exits");
             return ExitCode.Done;
         });
         return command;

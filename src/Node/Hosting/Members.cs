@@ -38,7 +38,7 @@ internal sealed class Members
     public void Note(MetaState state) => Volatile.Write(
         ref _records,
         _recovered.NodesOf(state).Select(node => (node.Number, new PeerRecord(node.DiskId, node.IsReplaced)))
-            .Concat(state.Removed.Values.Select(node => (node.Number, new PeerRecord("", true, node.IsLost))))
+            .Concat(state.Removed.Values.Select(node => (node.Number, RecordOfRemoved(node))))
             .ToImmutableDictionary(pair => pair.Item1, pair => pair.Item2));
 
     /// <summary>At the start, and then on the first loop: the record has changed, or a member was found.</summary>
@@ -51,6 +51,11 @@ internal sealed class Members
         Volatile.Write(ref _peers, new PeerList(peers));
         _transport.SetPeers(peers);
     }
+
+    internal static PeerRecord RecordOfRemoved(NodeRecord node) => new("", IsRemoved: true, node.IsLost)
+    {
+        DrainedDiskId = node.IsLost || node.IsReplaced ? null : node.DiskId,
+    };
 
     private ImmutableArray<PeerAddress> Of(MetaState state)
     {

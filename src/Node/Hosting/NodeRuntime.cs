@@ -36,8 +36,9 @@ public sealed class NodeRuntime : IAsyncDisposable
     private readonly PeerRouter _routes;
     private readonly RecoveredMembers _recovered = new();
     private readonly long _startedMs;
+    private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _fatal;
-    private bool _stopped;
+    private bool _isStopping;
 
     internal NodeRuntime(
         NodeOptions options, NodeEnvironment environment, NodeEncryption encryption, ClusterMembership identity,
@@ -62,9 +63,9 @@ public sealed class NodeRuntime : IAsyncDisposable
         Transport = new TcpPeerTransport(peers, _routes, Feed, Logger, events);
         _routes.Attach(Transport.ForLoop());
         Transport.Guard = Guard = new ClusterGuard(options.Dir, identity, Transport, _recovered);
-        Fence = new LostNodeFence(this);
+        (Fence, Removal) = (new LostNodeFence(this), new NodeRemoval(this));
         Search = new MemberSearch(options, identity, Transport, Guard, Fence.OnRejected) { TryRejoin = TryRejoin };
-        _members = new Members(identity, Transport, Search, _recovered, Fence.OnRejected);
+        _members = new Members(identity, Transport, Search, _recovered, Removal.OnExpelled);
         var reads = new ReadBoard(options.Loops, Clock);
         Space = new DiskSpaceWatch(options.Dir, options.Id, (long)options.DiskReserveMb << 20, Logger);
         Committer = new LogCommitterThread(
@@ -143,6 +144,7 @@ public sealed class NodeRuntime : IAsyncDisposable
     internal ChangedOptions ChangedOptions { get; }
     internal DirectoryOrigin Origin { get; }
     internal LostNodeFence Fence { get; }
+    internal NodeRemoval Removal { get; }
     internal NodeEnvironment Environment { get; }
     internal ILogger Logger { get; }
     internal TlsStore? Tls { get; }
@@ -210,10 +212,20 @@ public sealed class NodeRuntime : IAsyncDisposable
     /// <inheritdoc cref="NodeShutdown.RunAsync"/>
     public async ValueTask DisposeAsync()
     {
-        if (_stopped)
+        // A removed node stops itself, and its owner must not exit before that has finished.
+        if (Interlocked.Exchange(ref _isStopping, true))
+        {
+            await _stopped.Task;
             return;
-        _stopped = true;
-        await NodeShutdown.RunAsync(this);
+        }
+        try
+        {
+            await NodeShutdown.RunAsync(this);
+        }
+        finally
+        {
+            _stopped.SetResult();
+        }
     }
 
     /// <summary>Null where the cluster's control plane needs none.</summary>

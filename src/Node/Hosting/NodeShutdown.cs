@@ -42,6 +42,8 @@ internal static class NodeShutdown
             node.Directory.GiveBack();
         else if (node.RejoinOptions is not null)
             node.Directory.Erase();
+        else if (!isKilled)
+            node.Removal.DeleteData();
         node.Directory.Dispose();
         node.Tasks.Dispose();
     }
@@ -50,10 +52,13 @@ internal static class NodeShutdown
     /// have forwarded here need no such care, because those nodes repeat them with the same ticket.</summary>
     private static async Task FinishServingAsync(NodeRuntime node)
     {
+        node.Removal.Record();
         await LastHandover.RunAsync(node.Loops, node.Clock, node.Logger);
         await node.Tasks.StopAcceptingAsync();
         await node.Resp.StopAsync();
         await node.Resp.State.Options.Relay!.StopAsync();
+        await node.Removal.AskMembersAsync();
+        node.Removal.Record();
     }
 
     /// <summary>Clients come first, because they would otherwise receive errors about the lost peers.</summary>

@@ -71,6 +71,8 @@ internal static class NodeStartup
         {
             DirectoryLevel.RequireSupported(directory.Identity?.FinalizedLevel ?? 0, options.Dir);
             var logger = environment.Loggers.CreateLogger($"shardstore.{options.Id}");
+            var removed = new RemovedDirectory(options, directory);
+            removed.Finish();
             var encryption = new NodeEncryption(options, directory, logger);
             await encryption.UnlockAsync(stop);
             FileSystemCheck.Run(options.Dir, logger);
@@ -80,6 +82,7 @@ internal static class NodeStartup
                 ControllerLog.Rejoining(logger, options.Dir);
                 directory.Erase();
             }
+            removed.RequireData();
             if (directory.Identity is null && options.Enter is null && PartOptions.SourceOf(options) is { } source)
                 await CheckStandbyAsync(source, stop);
             var identity = await ClusterMembership.OfAsync(options, directory.Identity, logger, stop);

@@ -97,8 +97,9 @@ public sealed class NodeDirectory : IDisposable
     public void RaiseLevel(int level) =>
         Change(identity => identity with { FinalizedLevel = Math.Max(level, identity.FinalizedLevel) });
 
-    /// <summary>Atomically stores the data key, or replaces it by the same one under another master key.</summary>
-    public void SetKey(WrappedKey key) => Change(identity => identity with { Key = key });
+    /// <summary>Atomically stores the data key, or replaces it by the same one under another master key. Null
+    /// discards it.</summary>
+    public void SetKey(WrappedKey? key) => Change(identity => identity with { Key = key });
 
     /// <summary>For a start that went no further: a directory that was free before it is free again, and so fit for a
     /// node of another cluster.</summary>

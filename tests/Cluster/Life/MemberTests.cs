@@ -45,6 +45,10 @@ public sealed class MemberTests(ITestOutputHelper output)
         await added.Process.WaitForExitAsync(Patience);
         Assert.Equal(1, added.Process.ExitCode);
         Assert.Contains("members reject this node: n4 was removed from this cluster", added.Process.Errors);
+        Assert.Contains("Its data was deleted", added.Process.Errors);
+        (code, _, errors) = await InProcessCommand.RunAsync(added.Arguments);
+        Assert.Equal(1, code);
+        Assert.Contains("n4 was removed from this cluster, and its data was deleted", errors);
         await EndAsync("entered, crashed, drained and removed", load, cluster.Endpoints);
     }
 

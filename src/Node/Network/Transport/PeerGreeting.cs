@@ -49,6 +49,10 @@ internal sealed record PeerGreeting(int Node, string Name, string ClusterId, str
 
     private static ReadOnlySpan<byte> Magic => "SSPR"u8;
 
+    /// <summary>Makes a node delete its data. Nodes compare the whole text, so it must not change.</summary>
+    public static string DrainedRefusal(string name) => $"{name} was removed from this cluster after its drain; to "
+        + "rejoin, start it with an empty --dir and --join-existing";
+
     public byte[] Encode()
     {
         byte[][] texts = [.. new[] { ClusterId, Name, DiskId }.Select(Encoding.UTF8.GetBytes)];
@@ -140,6 +144,9 @@ internal sealed record PeerGreeting(int Node, string Name, string ClusterId, str
             return $"it identifies as \"{Name}\", but node {Node} is \"{expected.Name}\"";
         if (record is { IsLost: true })
             return LostRefusal;
+        // Another cluster with the same initial nodes has the same id and numbers, but not the same disks.
+        if (DiskId.Length > 0 && record?.DrainedDiskId == DiskId)
+            return DrainedRefusal(Name);
         if (record is { IsRemoved: true })
             return $"{Name} was removed from this cluster; to rejoin, start it with an empty --dir and "
                 + "--join-existing";

@@ -87,7 +87,8 @@ internal static class PeerHandshake
         var greeting = await ExchangeGreetingsAsync(socket, self, cancel);
         var isAuthentic = await AuthenticateAsync((socket, HasDialed: true), self, greeting, cancel);
         var rejection = await ReceiveVerdictAsync(socket, cancel);
-        if (rejection == PeerGreeting.LostRefusal && self.RequiresProof && !isAuthentic)
+        var isFinal = rejection == PeerGreeting.LostRefusal || rejection == PeerGreeting.DrainedRefusal(self.Name);
+        if (isFinal && self.RequiresProof && !isAuthentic)
             throw new PeerProtocolException(NoSharedKey);
         if (rejection is null)
             await socket.SendAsync(PeerVerdict.Encode(null), cancel);
