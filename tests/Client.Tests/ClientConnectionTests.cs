@@ -146,19 +146,6 @@ public sealed class ClientConnectionTests
     }
 
     [Fact]
-    public async Task A_server_that_forgot_the_wrapper_gets_the_plain_command()
-    {
-        await using var node = new FakeNode { KnowsOnce = true };
-        node.Answer = (command, _) => command[0] == "SHARDSTORE.ONCE"
-            ? "-ERR unknown command 'SHARDSTORE.ONCE', with args beginning with: '1' \r\n"
-            : "+OK\r\n";
-        await using var client = await ConnectAsync(node);
-        Assert.True((await client.SetAsync("k", "v")).IsDone);
-        Assert.False(client.AppliesWritesOnce);
-        Assert.Equal("SET k v", node.Received.Last());
-    }
-
-    [Fact]
     public async Task A_reply_that_nobody_asked_for_ends_the_connection_and_crosses_no_wires()
     {
         await using var node = new FakeNode();

@@ -86,12 +86,6 @@ internal sealed class CallGate(
             if (lane is not null && contact.AppliesOnce)
                 call.Identity = new RequestIdentity(lanes.ClientId, lane.Number, lane.NextRequest());
             var reply = await runner.RunAsync(call, source.Token).ConfigureAwait(false);
-            if (IsWrapperUnknown(call, reply))
-            {
-                contact.AppliesOnce = false;
-                call.Identity = RequestIdentity.None;
-                reply = await runner.RunAsync(call, source.Token).ConfigureAwait(false);
-            }
             return reply.IsError ? throw call.Refusal(reply) : reply;
         }
         catch (Exception error) when (IsTimeOut(error, cancellationToken))
@@ -109,11 +103,6 @@ internal sealed class CallGate(
             ClientMetrics.OnEnd();
         }
     }
-
-    /// <summary>A server that joined later may be older than the one that was asked at the start.</summary>
-    private static bool IsWrapperUnknown(Call call, in RespReply reply) =>
-        reply.IsError && !call.Identity.IsNone && !call.MayHaveRun
-        && reply.Bytes.Span.StartsWith("ERR unknown command 'SHARDSTORE.ONCE'"u8);
 
     private static bool IsTimeOut(Exception error, CancellationToken callerToken) =>
         error is OperationCanceledException && !callerToken.IsCancellationRequested;

@@ -11,8 +11,8 @@ internal sealed class FirstContact(
     private volatile bool _isMade;
     private string? _lastProblem;
 
-    /// <summary>True while the servers are known to take the exactly-once wrapper.</summary>
-    internal bool AppliesOnce { get; set; }
+    /// <summary>True if the servers accept the exactly-once wrapper, which Redis lacks.</summary>
+    internal bool AppliesOnce { get; private set; }
 
     /// <summary>Tries once.</summary>
     /// <exception cref="ClientException">No endpoint answered, or one refused the log-in.</exception>
