@@ -10,10 +10,10 @@ const COLUMNS = [['CPU', 'name'], ['Recent node-seconds', 'number'], ['Degraded'
 
 /** @returns {Promise<void>} */
 export async function showLearning() {
-  /** @type {{ problem?: string, learned?: Learned }} */
-  const { problem, learned } = await read('learning');
+  /** @type {{ learned?: Learned }} */
+  const { learned } = await read('learning');
   if (!learned) {
-    show('learning', element('p', { class: 'note' }, problem ? `The agent cannot be used: ${problem}.` : 'Learning is off.'));
+    show('learning', element('p', { class: 'note' }, 'Learning is off.'));
     return;
   }
   const { sentences: [finding, ...details], knee, evidence } = learned;

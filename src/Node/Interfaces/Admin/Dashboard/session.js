@@ -3,10 +3,7 @@
 import { send } from './http.js';
 import { element, show } from './elements.js';
 
-const [UNAUTHORIZED, NOT_FOUND] = [401, 404];
-
-/** Of a node that knows no logins: whoever reaches it may do everything. */
-const OPEN = { user: 'default', roles: ['view', 'operate', 'backup'], csrf: null, needsLogin: false };
+const UNAUTHORIZED = 401;
 
 const dialog = document.getElementById('login');
 const form = dialog.querySelector('form');
@@ -36,10 +33,7 @@ export async function inSession(task) {
 }
 
 async function identify() {
-  session = await send('GET', 'session').catch(problem => {
-    if (problem.status === NOT_FOUND) return OPEN;
-    throw problem;
-  });
+  session = await send('GET', 'session');
   if (session.needsLogin) await new Promise(done => {
     loggedIn = done;
     dialog.showModal();
