@@ -10,8 +10,8 @@ internal sealed record BackupReport
     /// <summary>All shards were captured at the same instant. It is always true, and stays for scripts.</summary>
     public required bool IsConsistent { get; init; }
 
-    /// <summary>The number of users in the backup; null if the node could not export them.</summary>
-    public required int? Users { get; init; }
+    /// <summary>The number of users in the backup.</summary>
+    public required int Users { get; init; }
 
     /// <summary>Shards whose file was there already, with the same content.</summary>
     public required int Kept { get; init; }

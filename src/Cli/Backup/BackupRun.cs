@@ -9,7 +9,7 @@ namespace ShardStore.Cli.Backup;
 /// shards are on disk.</summary>
 internal sealed class BackupRun(BackupOptions options, WorkProgress progress)
 {
-    /// <summary>Tries for a shard, the first included: with the pause long enough for elections and restarts.</summary>
+    /// <summary>With the pauses, these attempts last long enough for elections and restarts.</summary>
     private const int TriesMax = 60;
 
     /// <summary>Cuts that fail delay writes for at most a fifth of the time.</summary>
@@ -31,7 +31,7 @@ internal sealed class BackupRun(BackupOptions options, WorkProgress progress)
         }
         var metadata = await BackupMetadata.FetchAsync(options.Admin, stop);
         var have = await WholeFilesAsync(folder, stop);
-        using var leaders = new LeaderMap(options.Admin);
+        var leaders = new LeaderMap(options.Admin);
         await leaders.RefreshAsync(stop);
         var work = new Work(folder, leaders, clusterId, have);
         var fetched = await FetchConsistentAsync(work, stop);
@@ -51,7 +51,7 @@ internal sealed class BackupRun(BackupOptions options, WorkProgress progress)
             ClusterId = clusterId,
             Shards = fetched.Length,
             IsConsistent = true,
-            Users = metadata.Users?.Count,
+            Users = metadata.Users!.Count,
             Kept = fetched.Count(fetch => fetch.IsKept),
             FilesDeleted = deleted,
             FileBytes = manifest.Shards.Sum(shard => shard.FileBytes),
@@ -111,11 +111,15 @@ internal sealed class BackupRun(BackupOptions options, WorkProgress progress)
             catch (AdminProblemException problem) when (!problem.IsFinal)
             {
                 if (tries == TriesMax)
-                    throw Exhausted("the cluster", problem.Message);
+                {
+                    throw new BackupException($"the cluster could not be backed up in {TriesMax} attempts: "
+                        + $"{problem.Message}; any previous backup in the directory is unchanged");
+                }
                 progress.Say($"{problem.Message}; starting again");
             }
             await Task.Delay(Pause + (RestPerPause * cut.Paused), stop);
-            await RefreshAsync(work.Leaders, stop);
+            // If no node answers, the next cut fails and reports why.
+            await work.Leaders.RefreshAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -125,7 +129,7 @@ internal sealed class BackupRun(BackupOptions options, WorkProgress progress)
         var holders = await cut.TakeAsync(stop);
         progress.Say($"captured all shards at one instant; writes waited about {cut.Paused.TotalMilliseconds:0} ms");
         progress.Begin($"{holders.Count} shards", totalBytes: 0);
-        using var download = new ShardDownload(work.Folder, NewPace(), progress) { Cut = cut.Id };
+        using var download = new ShardDownload(work.Folder, cut.Id, new RatePace(options.BytesPerSecondMax), progress);
         return await FetchAllAsync(work.Leaders.Shards, async (shard, token) =>
         {
             var (from, earlier) = (holders[shard], downloaded.GetValueOrDefault(shard));
@@ -138,12 +142,6 @@ internal sealed class BackupRun(BackupOptions options, WorkProgress progress)
             return downloaded[shard] = fetch.IsKept ? (earlier ?? fetch) with { Stored = fetch.Stored } : fetch;
         }, stop);
     }
-
-    private RatePace NewPace() => new(options.BytesPerSecondMax);
-
-    private static BackupException Exhausted(string what, string problem) => new(
-        $"{what} could not be backed up in {TriesMax} attempts: {problem}; "
-        + "any previous backup in the directory is unchanged");
 
     private static async Task<T[]> FetchAllAsync<T>(
         IEnumerable<ShardView> shards, Func<int, CancellationToken, Task<T>> fetchOne, CancellationToken stop)
@@ -170,20 +168,6 @@ internal sealed class BackupRun(BackupOptions options, WorkProgress progress)
         return fetches.FirstOrDefault(fetch => fetch.IsFaulted) is { } failure
             ? [await failure]
             : await Task.WhenAll(fetches);
-    }
-
-    /// <summary>Null, or why nobody could be asked just now.</summary>
-    private static async Task<string?> RefreshAsync(LeaderMap leaders, CancellationToken stop)
-    {
-        try
-        {
-            await leaders.RefreshAsync(stop);
-            return null;
-        }
-        catch (AdminProblemException problem)
-        {
-            return problem.Message;
-        }
     }
 
     private async Task<ShardFetch> InTurnAsync(string node, Func<Task<ShardFetch>> fetch, CancellationToken stop)

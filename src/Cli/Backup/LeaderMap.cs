@@ -1,17 +1,11 @@
-using System.Diagnostics;
 using ShardStore.Node.Interfaces.Admin;
 using ShardStore.Node.Interfaces.Admin.Contracts;
 
 namespace ShardStore.Cli.Backup;
 
-/// <summary>Who leads which shard, as any node of the cluster tells it. Safe from any thread.</summary>
-internal sealed class LeaderMap(Uri admin) : IDisposable
+/// <summary>Who leads which shard, as any node of the cluster tells it.</summary>
+internal sealed class LeaderMap(Uri admin)
 {
-    /// <summary>Many downloads may find at once that the map is old.</summary>
-    private static readonly TimeSpan RefreshMin = TimeSpan.FromMilliseconds(200);
-
-    private readonly SemaphoreSlim _refreshing = new(1, 1);
-    private long _refreshed;
     private string _scheme = admin.Scheme;
 
     public IReadOnlyList<ShardView> Shards { get; private set; } = [];
@@ -26,24 +20,6 @@ internal sealed class LeaderMap(Uri admin) : IDisposable
 
     /// <summary>Reads the map anew from the node that was named, or from the others when that one is gone.</summary>
     public async Task RefreshAsync(CancellationToken stop)
-    {
-        await _refreshing.WaitAsync(stop);
-        try
-        {
-            if (_refreshed != 0 && Stopwatch.GetElapsedTime(_refreshed) < RefreshMin)
-                return;
-            await ReadAsync(stop);
-            _refreshed = Stopwatch.GetTimestamp();
-        }
-        finally
-        {
-            _refreshing.Release();
-        }
-    }
-
-    public void Dispose() => _refreshing.Dispose();
-
-    private async Task ReadAsync(CancellationToken stop)
     {
         AdminProblemException? problem = null;
         foreach (var address in Nodes.Where(node => node.State != "down").Select(AddressOf).Prepend(admin))

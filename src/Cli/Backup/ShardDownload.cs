@@ -9,9 +9,8 @@ using ShardStore.Storage;
 
 namespace ShardStore.Cli.Backup;
 
-/// <summary>Fetches shards from the nodes that lead them, one request each, and checks every byte on its way to disk.
-/// </summary>
-internal sealed class ShardDownload(BackupFolder folder, RatePace pace, WorkProgress progress) : IDisposable
+/// <summary>Fetches the shards of a cut, one request each, and checks every byte on its way to disk.</summary>
+internal sealed class ShardDownload(BackupFolder folder, long cut, RatePace pace, WorkProgress progress) : IDisposable
 {
     /// <summary>Longer than a node waits for a checkpoint, so that its own words are heard.</summary>
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(90);
@@ -23,10 +22,7 @@ internal sealed class ShardDownload(BackupFolder folder, RatePace pace, WorkProg
         Timeout = Timeout.InfiniteTimeSpan,
     };
 
-    /// <summary>The consistent cut to download from. Without one, a leader takes a snapshot when it is asked.</summary>
-    public required long Cut { get; init; }
-
-    /// <param name="from">The shard's leader.</param>
+    /// <param name="from">The node that has the shard's snapshot.</param>
     /// <param name="shard">Its number.</param>
     /// <param name="have">Its whole file of an earlier backup, if there is one.</param>
     /// <param name="clusterId">Whose shard it must be.</param>
@@ -36,7 +32,7 @@ internal sealed class ShardDownload(BackupFolder folder, RatePace pace, WorkProg
     {
         try
         {
-            var url = new Uri(from.Admin, $"/api/v1/shards/{shard}/backup?cut={Cut}");
+            var url = new Uri(from.Admin, $"/api/v1/shards/{shard}/backup?cut={cut}");
             using var answer = await AskAsync(url, have, stop);
             if (answer.StatusCode == HttpStatusCode.NotModified && have is not null)
                 return new ShardFetch(have with { ConfirmedIndex = ConfirmedIn(answer) }) { IsKept = true };
