@@ -45,14 +45,16 @@ internal sealed class CollectionComparison(StoredCollection source, RestoreTarge
     /// <summary>Fields may expire at any moment, so the pages of the two hashes need not be the same.</summary>
     private async Task<bool> HasFieldsAsync(RespReply[] page)
     {
-        if (source.ExpiryTimes(page) is not [_, ..] fields)
+        if (page.Length == 0)
             return true;
-        KvBytes[] names = [.. fields.Select(each => each.Field)];
+        KvBytes[] names = [.. page.Chunk(2).Select(pair => pair[0].Bytes)];
+        KvBytes[] readTimes = ["HPEXPIRETIME", Key, "FIELDS", $"{names.Length}", .. names];
         var values = (await AskAsync(["HMGET", Key, .. names])).Items;
-        var times = (await AskAsync(["HPEXPIRETIME", Key, "FIELDS", $"{names.Length}", .. names])).Items;
-        return Enumerable.Range(0, fields.Length).All(i =>
-            (AreEqual(page[(2 * i) + 1], values.Span[i]) && times.Span[i].Integer == fields[i].ExpireAtMs)
-            || (fields[i].ExpireAtMs > 0 && fields[i].ExpireAtMs <= target.LatestMs));
+        var times = (await AskAsync(readTimes)).Items;
+        long[] expected = [.. source.Read(readTimes).Items.ToArray().Select(time => time.Integer)];
+        return Enumerable.Range(0, names.Length).All(i =>
+            (AreEqual(page[(2 * i) + 1], values.Span[i]) && times.Span[i].Integer == expected[i])
+            || (expected[i] > 0 && expected[i] <= target.LatestMs));
     }
 
     /// <summary>The cluster must have no further fields, and those of a small hash must be in the same order.</summary>

@@ -10,8 +10,8 @@ namespace ShardStore.Cli.Backup;
 /// as of one moment. All values of a shard share its reader, and take turns.</summary>
 internal sealed record StoredCollection(OfflineKeys Shard, KvBytes Key, KeyType Type, long Bytes, long ExpireAtMs)
 {
-    /// <summary>About the most that one command writes, unless a single element is larger.</summary>
-    public const int PageBytes = 256 << 10;
+    /// <summary>About the most that one command reads, unless a single element is larger.</summary>
+    private const int PageBytes = 256 << 10;
 
     /// <summary>One command carries little more than 30 MiB, so a longer string goes in parts.</summary>
     public const int StringPartBytes = 16 << 20;
@@ -63,15 +63,13 @@ internal sealed record StoredCollection(OfflineKeys Shard, KvBytes Key, KeyType 
         while (next != 0);
     }
 
-    /// <summary>Reads all elements, and returns each page with the command that has read it. The pages of a hash have
-    /// only their items.</summary>
+    /// <summary>Reads all elements, and returns each page with the command that has read it.</summary>
     public IEnumerable<(KvBytes[] Command, RespReply Reply, RespReply[] Items)> Pages() => Type switch
     {
         KeyType.String => StringParts(),
         KeyType.PagedString => StringRanges(),
         KeyType.Json => Document(),
         KeyType.BloomFilter => FilterChunks(),
-        KeyType.Hash when OrderedFields() is { } names => OrderedPages(names),
         _ => ElementPages(),
     };
 
@@ -94,24 +92,6 @@ internal sealed record StoredCollection(OfflineKeys Shard, KvBytes Key, KeyType 
                 yield break;
             from = page.Items.Span[^1].Items.Span[0].Text;
         }
-    }
-
-    /// <summary>HSCAN keeps the order only as long as the values are short.</summary>
-    private IEnumerable<(KvBytes[], RespReply, RespReply[])> OrderedPages(RespReply[] names)
-    {
-        var (items, bytes) = (new List<RespReply>(), 0);
-        foreach (var name in names)
-        {
-            var value = Read("HGET", Key, name.Bytes);
-            if (items.Count > 0 && bytes + name.Bytes.Length + value.Bytes.Length > PageBytes)
-            {
-                yield return ([], default, [.. items]);
-                (items, bytes) = ([], 0);
-            }
-            items.AddRange(name, value);
-            bytes += name.Bytes.Length + value.Bytes.Length;
-        }
-        yield return ([], default, [.. items]);
     }
 
     private IEnumerable<(KvBytes[], RespReply, RespReply[])> StringParts()
@@ -182,15 +162,6 @@ internal sealed record StoredCollection(OfflineKeys Shard, KvBytes Key, KeyType 
             }
             count = Math.Clamp(count * PageBytes / encoded.Length, 1, PageElementsMax);
         }
-    }
-
-    /// <summary>The expiry time of each field of a page, or a negative number if it has none.</summary>
-    public (KvBytes Field, long ExpireAtMs)[] ExpiryTimes(RespReply[] page)
-    {
-        KvBytes[] fields = [.. page.Chunk(2).Select(pair => pair[0].Bytes)];
-        return fields is [] ? [] : [.. fields.Zip(
-            Read(["HPEXPIRETIME", Key, "FIELDS", $"{fields.Length}", .. fields]).Items.ToArray(),
-            (field, time) => (field, time.Integer))];
     }
 
     private KvBytes[] PageCommand(string cursor, int count) => Type switch
