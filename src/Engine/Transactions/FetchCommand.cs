@@ -11,10 +11,7 @@ namespace ShardStore.Engine;
 ///        (1 page-key page)* 0, ((sequence expiry key)* 0 digest)*</code></summary>
 internal static class FetchCommand
 {
-    /// <summary>Only requests of <see cref="Features.MissingKeyWatches"/> cause it to be sent.</summary>
     public const int IsWatchedFlag = 2;
-
-    /// <summary>Only requests of <see cref="Features.LongValues"/> cause it to be sent.</summary>
     public const int NeedsPartFlag = 4;
 
     /// <summary>A shorter string is returned even if only its existence is needed so far.</summary>

@@ -52,7 +52,7 @@ public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordR
         var database = request.Database;
         if (request.Spec.Name != ExecCommand.Name)
         {
-            Want(database, request.Spec, arguments, request.Level);
+            Want(database, request.Spec, arguments);
             for (var i = 1; request.Spec.Name == WatchCommand.Name && i < arguments.Count; i++)
                 Find(database, arguments[i]).Watch ??= new FetchedWatch();
             return;
@@ -68,7 +68,7 @@ public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordR
             var spec = ShardCommands.Table.Resolve(command)!;
             if (spec.Name == DatabaseCommands.SelectName)
                 database = DatabaseCommands.Parse(command[1]);
-            Want(database, spec, command, request.Level);
+            Want(database, spec, command);
         }
     }
 
@@ -140,9 +140,9 @@ public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordR
     }
 
     /// <summary>Returns false if the command must not run, because it would find an incomplete collection.</summary>
-    internal bool TryBeginCommand(int database, CommandSpec spec, ArgumentList arguments, int level)
+    internal bool TryBeginCommand(int database, CommandSpec spec, ArgumentList arguments)
     {
-        _needsParts = NeedsParts(spec, level);
+        _needsParts = NeedsParts(spec);
         _needsValues = !_needsParts && NeedsValues(spec) && (spec.Name != "set" || !OnlyReplaces(arguments));
         _copiesValue = spec.Name is "rename" or "renamenx" or "copy";
         _commands++;
@@ -209,20 +209,20 @@ public sealed class FetchedRecords(Func<int, ShardRange> shardOfSlot) : IRecordR
     private static bool NeedsValues(CommandSpec spec) => spec.Name is not ("del" or "unlink" or "exists" or "touch"
         or "type" or "ttl" or "pttl" or "mset" or "msetnx" or "setex" or "psetex" or "setnx" or "dbsize"
         or "expiretime" or "pexpiretime" or "object|refcount"
-        or WatchCommand.Name or WatchCommand.OlderName or ExecCommand.Name);
+        or WatchCommand.Name or ExecCommand.Name);
 
-    private static bool NeedsParts(CommandSpec spec, int level) => Features.LongValues.IsEnabledAt(level)
-        && spec.Name is "strlen" or "getrange" or "substr" or "getbit" or "bitcount" or "bitpos" or "bitfield_ro";
+    private static bool NeedsParts(CommandSpec spec) =>
+        spec.Name is "strlen" or "getrange" or "substr" or "getbit" or "bitcount" or "bitpos" or "bitfield_ro";
 
     private static bool OnlyReplaces(ArgumentList set) =>
         SetOptions.TryParse(set, 3, isGetEx: false, out var options)
         && options is { RepliesOld: false, Condition: null };
 
-    private void Want(int database, CommandSpec command, ArgumentList arguments, int level) =>
-        ShardCommands.VisitKeys(command, arguments, (Records: this, database, level), static (state, spec, key) =>
+    private void Want(int database, CommandSpec command, ArgumentList arguments) =>
+        ShardCommands.VisitKeys(command, arguments, (Records: this, database), static (state, spec, key) =>
         {
             var found = state.Records.Find(state.database, key);
-            if (NeedsParts(spec, state.level))
+            if (NeedsParts(spec))
                 found.NeededPart ??= ValueRange.None;
             else
                 found.NeedsValue |= NeedsValues(spec) && spec.Name != "set";

@@ -148,7 +148,7 @@ public sealed class TransactionRun : IKeyEvents, ILuaSpeculation
         // This locks all shards without depending on what they hold.
         if (spec is { Scope: CommandScope.Node, IsWrite: true })
             _records.CountKeys(DatabaseChange.None);
-        if (_records.TryBeginCommand(Keys.Buffer.SourceOf(Keys.Database), spec, arguments, Keys.Level))
+        if (_records.TryBeginCommand(Keys.Buffer.SourceOf(Keys.Database), spec, arguments))
             return true;
         _context.Reply.WriteError(FetchedRecords.NotFetched);
         return false;

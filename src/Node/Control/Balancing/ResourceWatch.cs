@@ -51,7 +51,7 @@ internal sealed class ResourceWatch(ClusterTelemetry telemetry)
     public double GrowthSecondsOf(int shard) => _sizes.GetValueOrDefault(shard).Seconds;
 
     /// <param name="load">With what the node's last sample says.</param>
-    /// <param name="limits">Null of a release that does not tell.</param>
+    /// <param name="limits">Null until the node has reported them.</param>
     /// <param name="fillMax">Share of memory that counts as full.</param>
     public NodeLoad Complete(NodeLoad load, NodeLimits? limits, double fillMax)
     {

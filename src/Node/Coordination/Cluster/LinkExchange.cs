@@ -9,7 +9,7 @@ namespace ShardStore.Node.Coordination.Cluster;
 
 /// <summary>Reports this node's links to the controller, one row for each zone, and keeps the matrix that it returns.
 /// Links are measured on the frames that flow anyway, and a node asks one question of each zone with which it has
-/// exchanged none. Until an upgrade is finalized, a node knows only its own links. Owned by the first loop.</summary>
+/// exchanged none. Owned by the first loop.</summary>
 public sealed class LinkExchange
 {
     public const long PeriodMicros = 10_000_000;

@@ -41,7 +41,7 @@ internal sealed class Redirector(IRequestLoop loop, IClusterView cluster, IReque
             leader = group is null ? ReplicaToAskInstead(request) : 0;
         if (leader == 0 || leader == cluster.SelfNode || map.Node(leader) is not { } node)
             return WaitReason.Leader;
-        if (request is { Options.FollowsMoves: true, Script: null } && map.Level > 0
+        if (request is { Options.FollowsMoves: true, Script: null }
             && (request.Slot < 0 || cluster.LedWithin(NoticeTime).Contains(request.ShardId)))
             return queue.NeedsPause ? WaitReason.Leader : forward(queue, request, node);
         if (queue.Started > 0)

@@ -23,7 +23,7 @@ internal sealed class TenantEndpoints(AdminContext context)
         await AdminContext.WriteAsync(http, view, AdminJson.Default.TenantView);
     }
 
-    /// <summary>While there are no tenants, the controller may run a release that does not know these paths.</summary>
+    /// <summary>Without tenants, the controller has nothing to add.</summary>
     private async Task<ClusterReading?> ReadUnlessRelayedAsync(HttpContext http)
     {
         var reading = await context.ReadAsync(http.RequestAborted);

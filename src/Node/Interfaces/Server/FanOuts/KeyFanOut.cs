@@ -6,8 +6,8 @@ using ShardStore.Resp;
 namespace ShardStore.Node.Interfaces.Server.FanOuts;
 
 /// <summary>Runs a command with several independent keys as one part for each shard, and merges the replies. A part
-/// whose shard is split meanwhile is divided again. This is not atomic, so it serves only split-transactions and
-/// upgrades that are not finalized.</summary>
+/// whose shard is split meanwhile is divided again. This is not atomic, so it serves only split-transactions.
+/// </summary>
 internal sealed class KeyFanOut(ConnectionSession session, ClientRequest parent) : FanOut(session, parent)
 {
     private readonly int _step = parent.Spec.Keys[0].Step;
@@ -19,7 +19,7 @@ internal sealed class KeyFanOut(ConnectionSession session, ClientRequest parent)
     public static bool Covers(ConnectionSession session, CommandSpec spec, ArgumentList arguments)
     {
         if (spec.HasSingleKey || spec.Name is not ("mget" or "mset" or "del" or "unlink" or "exists" or "touch")
-            || (session.IsStandalone && !session.SplitsTransactions))
+            || !session.SplitsTransactions)
             return false;
         var (keys, rest) = Math.DivRem(arguments.Count - 1, spec.Keys[0].Step);
         foreach (var (index, _) in spec.KeysOf(arguments))
