@@ -11,9 +11,6 @@ internal sealed class ActingForecast(IReadOnlyList<ProtocolTask> tasks, int hist
 {
     public const string MethodName = "acting";
 
-    /// <summary>Another name of the same: reports of earlier releases tell the two apart.</summary>
-    public const string OtherName = Combination.MethodName;
-
     private readonly LoadHistory[] _histories = [.. tasks.Select(_ => new LoadHistory(historyCapacity))];
     private readonly SeriesView[] _views = new SeriesView[tasks.Count];
     private int _known;

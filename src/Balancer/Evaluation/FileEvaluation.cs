@@ -56,10 +56,7 @@ public sealed class FileEvaluation
 
         if (methods.Acting is { } acting && _tasks.Count > 0)
         {
-            foreach (var (method, acted) in Act(acting(), methods.Whole, advanced))
-            {
-                Take(method, acted);
-            }
+            Take(ActingForecast.MethodName, Act(acting(), advanced));
         }
 
         return new FileScores(_file, _tasks, scores, hits, _leftOut);
@@ -74,20 +71,16 @@ public sealed class FileEvaluation
         }
     }
 
-    private Dictionary<string, List<SeriesScore>> Act(
-        DemandForecaster forecaster, IReadOnlyList<string> names, Action<long> advanced)
+    private List<SeriesScore> Act(DemandForecaster forecaster, Action<long> advanced)
     {
-        var scores = names.ToDictionary(name => name, name => _tasks.ConvertAll(task => new SeriesScore(name, task)));
+        var scores = _tasks.ConvertAll(task => new SeriesScore(ActingForecast.MethodName, task));
         new ActingForecast(_tasks, _historyCapacity).Run(
             forecaster,
             (origin, round) =>
             {
-                foreach (var (name, acted) in scores)
+                for (var i = 0; i < scores.Count; i++)
                 {
-                    for (var i = 0; i < acted.Count; i++)
-                    {
-                        acted[i].Add(origin, round.Series[i].Forecast.Values);
-                    }
+                    scores[i].Add(origin, round.Series[i].Forecast.Values);
                 }
             },
             forecasts => advanced(MethodSet.CostOfActing(forecasts)));

@@ -28,18 +28,16 @@ public static class MethodCatalog
     /// <summary>Those of the product that the protocol lists with a short memory; the others see everything.</summary>
     private static readonly string[] s_short = [Theta.MethodName];
 
-    private static readonly string[] s_whole = [ActingForecast.OtherName, ActingForecast.MethodName];
-
     /// <summary>Every name, in the order of tables.</summary>
     public static IReadOnlyList<string> Names { get; } =
     [
         .. s_yardsticks.Select(method => method.Name), .. Statistical().Select(method => method.Name),
-        LstmForecaster.ModelName, .. s_whole,
+        LstmForecaster.ModelName, Acting,
     ];
 
     /// <summary>Whether one of the names uses the LSTM.</summary>
     public static bool UsesModel(IEnumerable<string> names)
-        => names.Any(name => name == LstmForecaster.ModelName || s_whole.Contains(name));
+        => names.Any(name => name is LstmForecaster.ModelName or Acting);
 
     /// <param name="names">Of <see cref="Names"/>; the naive method is always added.</param>
     /// <param name="lstm">Null: the whole forecaster goes without.</param>
@@ -57,11 +55,7 @@ public static class MethodCatalog
             methods.Add(new ForecasterMethod(lstm!, Memory.Long, isPoint: false, ModelCost));
         }
 
-        var whole = s_whole.Where(names.Contains).ToArray();
-        return new MethodSet(methods, whole.Length > 0 ? () => DemandForecaster.Standard(lstm) : null)
-        {
-            Whole = whole,
-        };
+        return new MethodSet(methods, names.Contains(Acting) ? () => DemandForecaster.Standard(lstm) : null);
     }
 
     private static IEnumerable<EvaluationMethod> Statistical()

@@ -8,15 +8,12 @@ namespace ShardStore.Balancer.Evaluation;
 /// <param name="Acting">Makes the whole forecaster, new for each file; null when it is not asked for.</param>
 public sealed record MethodSet(IReadOnlyList<EvaluationMethod> Methods, Func<DemandForecaster>? Acting)
 {
-    /// <summary>Names under which the whole forecaster is scored.</summary>
-    public IReadOnlyList<string> Whole { get; init; } = [];
-
     /// <summary>Rough time of one forecast of the acting kind: it asks all candidates, one series at a time.</summary>
     private const int ActingCost = 700;
 
     /// <summary>Names in the order of tables.</summary>
     public IEnumerable<string> Names
-        => Methods.Select(method => method.Name).Concat(Whole);
+        => Methods.Select(method => method.Name).Concat(Acting is null ? [] : [ActingForecast.MethodName]);
 
     /// <summary>Rough time of one series, for the time left that is shown.</summary>
     internal long CostOf(ProtocolTask task)

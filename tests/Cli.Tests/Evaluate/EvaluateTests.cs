@@ -40,9 +40,8 @@ public partial class EvaluateTests
     public async Task What_acts_can_be_asked_for_without_the_model()
     {
         using var folder = new TraceFolder().WithDays("a.csv", 1);
-        string[] whole = ["--models", "lstm,combination,acting"];
+        string[] whole = ["--models", "lstm,acting"];
         var run = await Evaluate(folder, ["--model", "none", .. whole]);
-        Assert.Contains("\ncombination ", run.Output);
         Assert.Contains("\nacting ", run.Output);
         Assert.DoesNotContain("lstm", run.Output);
         Assert.Contains("\nlstm ", (await Evaluate(folder, whole)).Output);

@@ -23,7 +23,7 @@ internal static class EvaluateCommand
     private const string NoModel = "none";
 
     private static readonly Setting<string> Model = SettingKinds.Path("model",
-        "ONNX model for lstm, combination and acting, or none to evaluate without the LSTM. Its .sha256 file must be "
+        "ONNX model for lstm and acting, or none to evaluate without the LSTM. Its .sha256 file must be "
         + "in the same directory.") with
     { DefaultWords = "the bundled model" };
 
