@@ -12,8 +12,7 @@ public sealed class CommandLevelTests
         await using var cluster = LocalCluster.Start();
         using var client = await cluster.ConnectAsync();
         var map = cluster.Map;
-        cluster.Map = new ShardMap(
-            map.Epoch, map.ClusterId, map.Nodes.SetItem(1, map.Nodes[1] with { Level = 0 }), map.Shards);
+        cluster.Map = new ShardMap(map.Epoch, map.ClusterId, map.Nodes, map.Shards) { Level = 0 };
         const string behind = "requires release 1.0.0; upgrade all nodes, and then run 'ctl upgrade finalize'";
         const string unfinalized = "requires release 1.3.0; upgrade all nodes, and then run 'ctl upgrade finalize'";
         Script.Run(client,

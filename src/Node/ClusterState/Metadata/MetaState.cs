@@ -268,8 +268,7 @@ public sealed class MetaState
     {
         var nodes = Nodes.Values.Where(node => !node.IsAbsent).Select(node => new NodeEntry(
             node.Number, node.Name, node.HexId, node.Host, node.Port, node.PeerPort, node.AdminPort, node.Zone,
-            node.CapacityCores)
-        { Level = node.Level });
+            node.CapacityCores));
         var shards = Shards.Values.Select(EntryOf).OrderBy(shard => shard.FirstSlot);
         return new ShardMap(Cluster?.Epoch ?? 0, Cluster?.ClusterId ?? "", [.. nodes], [.. shards], previous)
         {

@@ -10,9 +10,6 @@ public sealed record NodeEntry(
     int Number, string Name, string HexId, string Host, int Port, int PeerPort, int AdminPort, string Zone,
     double CapacityCores, string PeerHost = "")
 {
-    /// <summary>Which commands it may find in a log: a <see cref="CommandLevel"/>.</summary>
-    public int Level { get; init; } = CommandLevel.Current;
-
     /// <summary>What clients dial to speak TLS; 0 = nothing.</summary>
     public int TlsPort { get; init; }
 }
@@ -48,7 +45,7 @@ public sealed class ShardMap
     /// <summary>Splits and merges use up ids, which are never reused.</summary>
     public const int ShardIdMax = ushort.MaxValue;
 
-    public static readonly ShardMap Empty = new(0, "", [], []);
+    public static readonly ShardMap Empty = new(0, "", [], []) { Level = CommandLevel.Previous };
 
     // Places in Shards from 1, 0 for no shard. A map is made at every change of a leader, so maps with the same ranges
     // share these tables.
@@ -65,7 +62,6 @@ public sealed class ShardMap
         ClusterId = clusterId;
         Nodes = nodes;
         Shards = shards;
-        Level = nodes.IsEmpty ? CommandLevel.Previous : nodes.Min(node => node.Level);
         foreach (var node in nodes)
             _nodesByNumber[node.Number] = node;
         if (previous is not null && previous.Shards.SequenceEqual(shards, (one, other) => one.Range == other.Range))
@@ -87,7 +83,7 @@ public sealed class ShardMap
     public string ClusterId { get; }
 
     /// <summary>Which commands every node may find in a log.</summary>
-    public int Level { get; init; }
+    public int Level { get; init; } = CommandLevel.Current;
 
     public ChangeCatalog Changes { get; init; } = ChangeCatalog.Empty;
 
