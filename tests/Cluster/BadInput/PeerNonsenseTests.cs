@@ -21,6 +21,17 @@ public sealed class PeerNonsenseTests(OneNode node)
         AssertTurnedAwayAsync(Greeting("any", "n2", version: 9), "protocol version 9");
 
     [Fact]
+    public async Task A_node_of_an_older_release_is_rejected_with_the_way_to_upgrade_and_changes_nothing()
+    {
+        using var connection = RawConnection.To(node.Cluster.PeerPorts[0]);
+        using var api = new AdminApi(node.Cluster.AdminPorts);
+        // Release 1.4.0 greets with version 4 once it is finalized.
+        await AssertTurnedAwayAsync(
+            Greeting(await ClusterIdAsync(connection), "n2", version: 4), "Upgrade all nodes to 1.5.0");
+        Assert.Single(await api.NodesAsync());
+    }
+
+    [Fact]
     public Task A_greeting_without_end_is_turned_away() =>
         AssertTurnedAwayAsync([.. "SSPR"u8, 5, 0, 0xFF, 0xFF, .. new byte[16]], "its handshake has 65535 bytes");
 

@@ -53,11 +53,13 @@ public sealed class ReleaseArchiveTests
         }
     }
 
-    [Fact]
-    public async Task The_backups_of_every_release_are_restored()
+    [Theory]
+    [InlineData("builtin")]
+    [InlineData("dotnext")]
+    public async Task The_backups_of_every_release_are_restored(string controlPlane)
     {
         await using var cluster = await LiveCluster.StartAsync(
-            new ClusterShape { Nodes = 1, Replicas = 1, Shards = 2 });
+            new ClusterShape { Nodes = 1, Replicas = 1, Shards = 2, More = ["--control-plane", controlPlane] });
         using var client = await cluster.ConnectAsync();
         foreach (var data in s_releases.Select(release => new ReleaseArchive(release)))
         {
