@@ -12,9 +12,6 @@ public sealed record LearningView
     /// <summary>What the agent was trained on.</summary>
     public required string Training { get; init; }
 
-    /// <summary>Why the agent cannot be used; then the policy's own values are in force.</summary>
-    public string? Problem { get; init; }
-
     /// <summary>Times that the agent was taken out of force since it cost more than the policy's own values.</summary>
     public required int Falls { get; init; }
 
