@@ -103,7 +103,8 @@ public sealed class PurgeTests : EncryptionScene
     private static async Task DeleteMarksAsync(LiveCluster cluster, string round)
     {
         using var client = await cluster.ConnectStandaloneAsync();
-        var (name, fields) = ($"{Mark}:{round}", string.Join(' ', Enumerable.Range(0, 5000).Select(n => $"{n} {Mark}")));
+        var name = $"{Mark}:{round}";
+        var fields = string.Join(' ', Enumerable.Range(0, 5000).Select(n => $"{n} {Mark}"));
         string[] types = ["hash", "set", "zset", "stream", "json", "b", "c", "long"];
         Assert.DoesNotContain(client.Pipeline([
             $"hset large {fields}", "del large", $"set overwritten {Mark}", "set overwritten later",

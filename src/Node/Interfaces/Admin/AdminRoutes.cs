@@ -145,8 +145,8 @@ internal sealed class AdminRoutes
         [
             Operate("POST", $"{Api}/purges", "Start to remove deleted data from the files of all nodes.",
                 purges.StartAsync),
-            Operate("GET", $"{Api}/purges/{{id}}", "Continue a purge, and get its progress. Repeat it until it is done.",
-                purges.GetAsync),
+            Operate("GET", $"{Api}/purges/{{id}}",
+                "Continue a purge, and get its progress. Repeat it until it is done.", purges.GetAsync),
             View("GET", $"{Api}/changes", "List the change streams with their lag.", changes.AllAsync),
             Operate("PUT", $"{Api}/changes/{{name}}", "Create a change stream. This also requires the role backup.",
                 changes.CreateAsync),
