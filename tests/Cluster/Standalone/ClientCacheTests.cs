@@ -40,6 +40,18 @@ public sealed class ClientCacheTests(StandaloneNodes nodes)
     }
 
     [Fact]
+    public async Task No_invalidation_precedes_the_reply_that_turns_tracking_on()
+    {
+        using var client = await nodes.ConnectToEmptyAsync();
+        client.Call("hello 3");
+
+        var replies = client.Pipeline(
+            [.. Enumerable.Range(0, 400).Select(number => $"set early{number} 1"), "client tracking on bcast"]);
+
+        Assert.Equal(["+OK"], replies.Distinct());
+    }
+
+    [Fact]
     public async Task The_reply_of_a_blocking_read_is_invalidated()
     {
         using var client = await nodes.ConnectToEmptyAsync();

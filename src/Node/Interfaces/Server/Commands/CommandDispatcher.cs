@@ -20,16 +20,16 @@ internal static class CommandDispatcher
         + "belongs to an older cluster; run `shardstore ctl alerts`";
 
     /// <summary>EXEC compares versions that WATCH may still be fetching: it must wait for all before it. So must
-    /// SUBSCRIBE and MONITOR, or their first messages would come before replies that are still owed. A message must
-    /// not announce a write before it happens, and a file must contain it. The others could be reordered by a split or
-    /// merge.</summary>
+    /// SUBSCRIBE, MONITOR and HELLO, or the first pushed messages would come before replies that are still owed. A
+    /// message must not announce a write before it happens, and a file must contain it. The others could be reordered
+    /// by a split or merge.</summary>
     public static bool NeedsIdle(ConnectionSession session, CommandSpec? next) =>
         session.PinMap() || next?.Scope == CommandScope.Node
         || (next is ServerCommand && next.Name switch
         {
             "exec" => session.Transaction.HasWatches || PublishesAtOnce(session.Transaction.Queue),
             "publish" or "spublish" => !session.Transaction.IsOpen,
-            var name => name is "subscribe" or "psubscribe" or "ssubscribe" or "monitor"
+            var name => name is "subscribe" or "psubscribe" or "ssubscribe" or "monitor" or "hello"
                 or "save" or "bgsave" or "sync",
         });
 

@@ -29,7 +29,9 @@ internal sealed class ClientTracking(RespConnection connection, TrackingMode mod
     private readonly Queue<(byte[]? Key, long AfterRequest, bool IsRepetition)> _pending = new();
     private volatile RespConnection? _connection = connection;
     private int _pendingBytes;
-    private long _lastRead;
+
+    // A client does not expect an invalidation before the reply to CLIENT TRACKING.
+    private long _lastRead = connection.RequestCount;
     private long _repeatFlushAtMs = long.MaxValue;
 
     public TrackingMode Mode => mode;
