@@ -76,9 +76,15 @@ internal sealed class LogMaintenance(
             return 0;
         long begin = log.BeginAddress;
         if (log.TailAddress <= end)
+        {
             log.Pad();
+        }
         else
+        {
             _compactor.Step();
+            // A checkpoint would otherwise write these pages in one burst, which delays the syncs of the Raft log.
+            log.FlushFullPages();
+        }
         _tailSeen = log.TailAddress;
         return log.BeginAddress - begin;
     }

@@ -15,7 +15,11 @@ internal sealed class ReplicaPurge(MetaLink meta, ReplicaGroup group, long purge
     private const long SliceMicros = 5_000;
     private const int StepsPerSliceMax = 64;
 
+    /// <summary>The rate while clients write, because they wait for the same disk.</summary>
+    private const double BusyBytesPerSecond = 16 << 20;
+
     private readonly IKeyValueStore _store = group.Machine.Store;
+    private readonly SendBudget _budget = new();
 
     // The metadata has applied its part of the purge before this is created.
     private ulong _barrier = group.Shard is null ? group.Raft.AppliedIndex.Value : 0;
@@ -36,6 +40,10 @@ internal sealed class ReplicaPurge(MetaLink meta, ReplicaGroup group, long purge
     private ReplicaHost Host => meta.Host;
 
     private bool MayRun => !IsOutdated && group.IsServing && !group.IsBroken && Host.Damage.IsSound(group);
+
+    private bool HasAllowance => _budget.IsLeft(Host.NowMicros, BusyBytesPerSecond) || !IsWritten;
+
+    private bool IsWritten => Host.TickedGroups.Any(static each => each.Shard is not null && !each.Checkpoints.IsIdle);
 
     private string Name => group.Shard is null ? "the metadata" : $"shard {group.Id}";
 
@@ -80,7 +88,7 @@ internal sealed class ReplicaPurge(MetaLink meta, ReplicaGroup group, long purge
             : Host.Space.IsLow ? "free disk space" : $"the rewriting of {Name}";
         if (_stage == PurgeStage.AwaitsCheckpoint && !group.Checkpoints.IsRunning)
             group.Checkpoints.Want();
-        if (_stage == PurgeStage.Rewriting && Host.Background.TryAdmit(WorkPriority.Upkeep))
+        if (_stage == PurgeStage.Rewriting && HasAllowance && Host.Background.TryAdmit(WorkPriority.Upkeep))
             RunSlice(store!);
         Host.MarkDirty(group);
     }
@@ -90,7 +98,7 @@ internal sealed class ReplicaPurge(MetaLink meta, ReplicaGroup group, long purge
     {
         if (!group.Machine.MayRunInBackground)
         {
-            RewrittenBytes += Rewrite(store, SliceMicros / 5);
+            Count(Rewrite(store, SliceMicros / 5));
             return;
         }
         var bytes = 0L;
@@ -98,8 +106,15 @@ internal sealed class ReplicaPurge(MetaLink meta, ReplicaGroup group, long purge
         {
             if (failure is not null)
                 ExceptionDispatchInfo.Throw(failure);
-            RewrittenBytes += bytes;
+            Count(bytes);
         }, (work, done) => Host.Background.RunNow(WorkPriority.Upkeep, work, done));
+    }
+
+    private void Count(long bytes)
+    {
+        RewrittenBytes += bytes;
+        if (IsWritten)
+            _budget.Spend(bytes);
     }
 
     private long Rewrite(IStoreMaintenance store, long micros)
