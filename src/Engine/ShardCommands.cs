@@ -39,7 +39,8 @@ public static class ShardCommands
         ("json", [.. JsonReadCommands.All, .. JsonInspectCommands.All]),
         ("json", [.. JsonWriteCommands.All, .. JsonArrayCommands.All, .. JsonScalarCommands.All]),
         ("bf", [.. BloomCommands.All, .. BloomReports.All, .. BloomChunkCommands.All]),
-        ("generic", [EvictCommand.Row, StoredReplies.Row, .. Deliveries.All, .. DatabaseCommands.All]),
+        ("generic", [EvictCommand.Row, .. Deliveries.All, .. DatabaseCommands.All]),
+        ("generic", [StoredReplies.Row, SeparatorCommand.Row]),
         ("generic", [.. OutboxCommands.All, .. ChangeDestination.All]));
 
     public static string KeyTooLong(int bytes) =>

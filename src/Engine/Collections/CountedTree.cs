@@ -22,6 +22,8 @@ internal sealed class CountedTree
 
     private TreeRebalancer Rebalancer => field ??= new TreeRebalancer(_path, _pages);
 
+    private bool HasStaleSeparator => !_path.Leaf.KeyBeside(0, _path.Separator).StartsWith(_path.Separator);
+
     public TreeEntry this[long rank]
     {
         get
@@ -107,6 +109,42 @@ internal sealed class CountedTree
 
     /// <summary>Its key must not be below the last one.</summary>
     public void Append(TreeEntry entry) => Insert(_path.Seek(Count), entry.Key, entry.Value);
+
+    /// <summary>Lists the stale separators of some leaves, from a key on. A separator is the beginning of the key to
+    /// its right, and becomes stale when that key is removed. Returns the key at which to continue, or null at the end.
+    /// </summary>
+    public byte[]? FindStaleSeparators(byte[] from, int leaves, List<byte[]> found)
+    {
+        if (_path.Height == 0 || KeyStartAt(Count - 1, bytesMax: 1).IsEmpty)
+            return null;
+        for (Find(from, out var rank); rank < Count; rank = _path.LeafStart + _path.Leaf.Count)
+        {
+            SeekExisting(rank);
+            // A run of equal keys cannot be continued in its middle.
+            if (leaves-- <= 0 && _path.Separator.SequenceCompareTo(from) > 0)
+                return _path.Separator.ToArray();
+            if (HasStaleSeparator)
+                found.Add(_path.Separator.ToArray());
+        }
+        return null;
+    }
+
+    public bool IsStaleSeparator(ReadOnlySpan<byte> separator)
+    {
+        // A search for a key may stop in the current leaf, but the separator can belong to another one.
+        _path.Invalidate();
+        Seek(separator, out _);
+        return _path.Separator.SequenceEqual(separator) && HasStaleSeparator;
+    }
+
+    /// <summary>Returns false if the tree has no such stale separator.</summary>
+    public bool RenewSeparator(ReadOnlySpan<byte> separator)
+    {
+        if (!IsStaleSeparator(separator))
+            return false;
+        Rebalancer.RenewSeparator();
+        return true;
+    }
 
     /// <summary>Reads the root from the beginning of <paramref name="stored"/>, and returns its size.</summary>
     public int Load(ReadOnlySpan<byte> stored)

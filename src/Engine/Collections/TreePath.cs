@@ -22,6 +22,24 @@ internal sealed class TreePath(CollectionPages pages)
     /// <summary>The rank of the leaf's first element.</summary>
     public long LeafStart => _leafStart >= 0 ? _leafStart : _leafStart = CountBeforeLeaf();
 
+    /// <summary>The separator to the left of the leaf, which is empty for the first leaf.</summary>
+    public ReadOnlySpan<byte> Separator => LowestFork is ({ } page, var child) ? page[child].Key : [];
+
+    /// <summary>The lowest step that does not continue through a first child. It has no page if there is none.
+    /// </summary>
+    public (TreePage? Page, int Child) LowestFork
+    {
+        get
+        {
+            foreach (var step in _steps.AsSpan(1, Height))
+            {
+                if (step.Child > 0)
+                    return step;
+            }
+            return default;
+        }
+    }
+
     public ref (TreePage Page, int Child) this[int height] => ref _steps[height];
 
     public void Reset()

@@ -72,6 +72,14 @@ internal sealed class TreeRebalancer(TreePath path, CollectionPages pages)
         }
     }
 
+    /// <summary>Replaces the leaf's separator by the beginning of its first key. That is never longer, so no page has
+    /// to be split.</summary>
+    public void RenewSeparator()
+    {
+        var (parent, child) = path.LowestFork;
+        parent!.SetLowerBound(child, Separator(path.Separator, path.Leaf.KeyBeside(0, path.Separator)));
+    }
+
     /// <summary>The shortest key that is above the left one and not above the right one.</summary>
     private static ReadOnlySpan<byte> Separator(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right) =>
         right[..Math.Min(right.Length, left.CommonPrefixLength(right) + 1)];

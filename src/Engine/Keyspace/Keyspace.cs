@@ -51,6 +51,9 @@ public sealed class Keyspace : KeyReader
     /// <summary>Like <see cref="Capture"/>, they hear of each change before it is buffered.</summary>
     internal ShardSnapshot[] Snapshots { get; set; } = [];
 
+    /// <summary>Receives the key and the head of each collection that may have got a new name.</summary>
+    internal Action<ReadOnlySpan<byte>, ReadOnlySpan<byte>, KeyType>? HeadStored { get; set; }
+
     /// <summary>Is set if the records were fetched from several shards.</summary>
     internal TransactionRun? Transaction { get; init; }
 
@@ -160,6 +163,7 @@ public sealed class Keyspace : KeyReader
         Capture?.BeforeChange(Database, key);
         SaveForSnapshots(Space, key, isDeletion: false);
         NotifyOfPrevious(key, countsAsNew);
+        HeadStored?.Invoke(key, value, type);
         if (Buffer.Exchange(new(Space, RecordTag.Add((byte)type, Version), expireAtMs), key, value, _before))
         {
             CancelPops(key, _before);

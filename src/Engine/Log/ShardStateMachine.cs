@@ -82,6 +82,8 @@ public sealed class ShardStateMachine
     /// <summary>Highest leader time applied; part of every checkpoint. Unit: Unix milliseconds.</summary>
     public long ClockMs { get; private set; }
 
+    internal Keyspace Keys => _context.Keys;
+
     /// <summary>By how much the shard's time is ahead of the clock, because clocks were wrong.</summary>
     public long AheadMs => _time.AheadMs;
 

@@ -93,6 +93,8 @@ public sealed record Intent(long Id, int Home, long HomeEpoch, int[] Participant
                         Deliveries.Store(keys, key, value.ToArray(), expireAtMs);
                     else
                         keys.PutRecord(space, key, value, expireAtMs, type);
+                    if (space.Kind == KeySpace.User)
+                        keys.HeadStored?.Invoke(key, value, type);
                     if (changes.Number() is > 0 and var abandonedBytes)
                         keys.Abandoned!.Add(CollectionId.OfKey(key), abandonedBytes);
                     break;

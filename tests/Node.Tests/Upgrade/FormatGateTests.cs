@@ -56,6 +56,7 @@ public sealed class FormatGateTests
         ["tag ClusterRole 5"] = Features.Standbys,
         ["tag ClusterRole 6"] = Features.Standbys,
         ["command shardstore.purge"] = Features.Purges,
+        ["command shardstore.separators"] = Features.Purges,
         ["json BeginPurge"] = Features.Purges,
         ["json ClusterRecord.LastPurge"] = Features.Purges,
         ["tag ControlKind 72"] = Features.Purges,

@@ -41,7 +41,8 @@ internal sealed class LoopPurge
                 _unfinished.Add(_replicas[group.Id] = new ReplicaPurge(_meta, group, _purge));
         }
         // The entries of a removed replica are still in the log's segments.
-        var waitsFor = (_unfinished.Find(replica => replica.IsRewriting) ?? _unfinished.FirstOrDefault())?.WaitsFor
+        var waitsFor = _preparing.Find(barrier => barrier.WaitsFor is not null)?.WaitsFor
+            ?? (_unfinished.Find(replica => replica.IsRewriting) ?? _unfinished.FirstOrDefault())?.WaitsFor
             ?? (_hasLostReplica ? "the deletion of a replica" : null);
         _hasLostReplica = false;
         return new StoreProgress(
@@ -69,7 +70,11 @@ internal sealed class LoopPurge
     private void Tick(long nowMicros)
     {
         foreach (var barrier in _preparing)
+        {
             barrier.Tick(nowMicros);
+            if (barrier.IsDeposed)
+                barrier.Dispose();
+        }
         _preparing.RemoveAll(static barrier => barrier.Index > 0 || barrier.IsDeposed);
         var isRewriting = _unfinished.Exists(static replica => replica.IsRewriting);
         foreach (var replica in _unfinished)

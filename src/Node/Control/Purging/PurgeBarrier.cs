@@ -1,16 +1,15 @@
 using System.Buffers;
-using System.Runtime.ExceptionServices;
 using ShardStore.Engine;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Raft;
-using ShardStore.Storage;
+using ShardStore.Storage.Background;
 
 namespace ShardStore.Node.Control.Purging;
 
 /// <summary>Prepares a shard for a purge, on its leader. Some deleted data is still in live records, which compaction
-/// would keep: expired keys, the pages of deleted collections, and stored replies. This waits for the expiry of the
-/// first two, and erases the replies through the log. Owned by the shard's loop.</summary>
-internal sealed class PurgeBarrier(ReplicaHost host, ReplicaGroup group, long purge)
+/// would keep: expired keys, the pages of deleted collections, the separators of trees, and stored replies. This waits
+/// for the expiry of the first two, and erases the others through the log. Owned by the shard's loop.</summary>
+internal sealed class PurgeBarrier(ReplicaHost host, ReplicaGroup group, long purge) : IDisposable
 {
     /// <summary>Requests that are in progress when a purge begins get this long to finish, including their retries.
     /// </summary>
@@ -22,7 +21,9 @@ internal sealed class PurgeBarrier(ReplicaHost host, ReplicaGroup group, long pu
     private readonly long _beganMs = group.Shard!.Commands.TimeAt(host.Clock.WallMs);
     private readonly ulong _version = group.Shard.Commands.VersionAt(group.Raft.LastIndex.Value + 1);
     private readonly long _graceEndMicros = host.NowMicros + GraceMicros;
-    private Queue<byte[][]>? _batches;
+    private readonly Queue<Invocation> _commands = [];
+    private SeparatorSweep? _sweep;
+    private bool _hasFoundSessions;
     private LogIndex _proposed;
 
     public long Purge => purge;
@@ -34,45 +35,69 @@ internal sealed class PurgeBarrier(ReplicaHost host, ReplicaGroup group, long pu
     /// <summary>Its entries may have been lost, so the work has to start again.</summary>
     public bool IsDeposed => Index == 0 && (group.Stopped || group.Raft.Term != _term);
 
+    /// <summary>The progress of a search that can take long, or null.</summary>
+    public string? WaitsFor { get; private set; }
+
     public void Tick(long nowMicros)
     {
-        if (Index > 0 || IsDeposed || !group.AcceptsWrites || group.Applier.IsBusy || nowMicros < _graceEndMicros)
+        if (Index > 0 || IsDeposed || !group.AcceptsWrites || group.Applier.IsBusy || nowMicros < _graceEndMicros
+            || group.Raft.AppliedIndex < _proposed)
             return;
-        if (_batches is null)
-            FindSessions();
-        else if (group.Raft.AppliedIndex < _proposed)
-            return;
-        else if (_batches.Count == 0)
+        if (_commands.Count > 0)
+            ProposeNext();
+        else if (_hasFoundSessions)
             Index = _proposed.Value;
+        else if (_sweep is { IsDone: false })
+            Sweep(_sweep);
+        // Expiry removes fields, and a collection that is deleted during the sweep leaves its pages to expiry.
+        else if (group.Shard!.Store.EarliestExpiryMs <= _beganMs)
+            return;
+        else if (_sweep is null)
+            _sweep = new SeparatorSweep(group.Shard.Commands, _version);
         else
-            ProposeNext(_batches);
+            FindSessions();
     }
 
-    private void FindSessions()
+    public void Dispose() => _sweep?.Dispose();
+
+    private void Sweep(SeparatorSweep sweep)
     {
-        var store = group.Shard!.Store;
-        if (store.EarliestExpiryMs <= _beganMs)
+        if (!host.Background.TryAdmit(WorkPriority.Upkeep))
             return;
-        List<byte[]> sessions = [];
-        group.Applier.RunInBackground(() => sessions = StoredReplies.FindSessions(store, _version), failure =>
+        Invocation? command = null;
+        UpkeepSlice.Run(host, group, () => (command = sweep.Step()) is null && !sweep.IsDone, () =>
         {
-            if (failure is StorageCorruptException corruption)
-                host.Damage.Report(group, corruption);
-            else if (failure is not null)
-                ExceptionDispatchInfo.Throw(failure);
-            else
-                _batches = new(sessions.Chunk(SessionsPerEntryMax).DefaultIfEmpty([]));
+            WaitsFor = sweep.IsDone ? null : $"the search of the collections of shard {group.Id} (step {sweep.Steps})";
+            if (command is not null)
+                _commands.Enqueue(command);
         });
     }
 
-    private void ProposeNext(Queue<byte[][]> batches)
+    /// <summary>Always adds a command, because the barrier's own entry must have no deleted data.</summary>
+    private void FindSessions()
+    {
+        Dispose();
+        var store = group.Shard!.Store;
+        List<byte[]>? sessions = null;
+        UpkeepSlice.Run(host, group, () =>
+        {
+            sessions = StoredReplies.FindSessions(store, _version);
+            return false;
+        }, () =>
+        {
+            _hasFoundSessions = sessions is not null;
+            foreach (var batch in sessions?.Chunk(SessionsPerEntryMax).DefaultIfEmpty([]) ?? [])
+                _commands.Enqueue(StoredReplies.Command(_version, batch));
+        });
+    }
+
+    private void ProposeNext()
     {
         var entry = new ArrayBufferWriter<byte>();
-        var timeMs = group.Shard!.Commands.TimeAt(host.Clock.WallMs);
-        ShardStateMachine.Encode([StoredReplies.Command(_version, batches.Peek())], timeMs, entry);
+        ShardStateMachine.Encode([_commands.Peek()], group.Shard!.Commands.TimeAt(host.Clock.WallMs), entry);
         if (group.Raft.Propose(entry.WrittenMemory, out var index) != ProposeResult.Ok)
             return;
-        batches.Dequeue();
+        _commands.Dequeue();
         _proposed = index;
         host.MarkDirty(group);
     }

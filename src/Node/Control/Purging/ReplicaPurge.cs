@@ -1,4 +1,3 @@
-using System.Runtime.ExceptionServices;
 using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Storage;
@@ -12,8 +11,6 @@ namespace ShardStore.Node.Control.Purging;
 internal sealed class ReplicaPurge(MetaLink meta, ReplicaGroup group, long purge)
 {
     private const long AskMicros = 250_000;
-    private const long SliceMicros = 5_000;
-    private const int StepsPerSliceMax = 64;
 
     /// <summary>The rate while clients write, because they wait for the same disk.</summary>
     private const double BusyBytesPerSecond = 16 << 20;
@@ -67,7 +64,7 @@ internal sealed class ReplicaPurge(MetaLink meta, ReplicaGroup group, long purge
 
     private void AskLeader(long nowMicros)
     {
-        WaitsFor = group.LeaderNode == 0 ? $"a leader of {Name}" : $"the leader of {Name} to delete expired data";
+        WaitsFor = group.LeaderNode == 0 ? $"a leader of {Name}" : $"the leader of {Name} to prepare it";
         if (_isAsking || nowMicros < _nextAskMicros || group.LeaderNode == 0)
             return;
         _isAsking = true;
@@ -93,21 +90,14 @@ internal sealed class ReplicaPurge(MetaLink meta, ReplicaGroup group, long purge
         Host.MarkDirty(group);
     }
 
-    /// <summary>The shard's requests wait during a slice.</summary>
     private void RunSlice(IStoreMaintenance store)
     {
-        if (!group.Machine.MayRunInBackground)
-        {
-            Count(Rewrite(store, SliceMicros / 5));
-            return;
-        }
         var bytes = 0L;
-        group.Applier.RunInBackground(() => bytes = Rewrite(store, SliceMicros), failure =>
+        UpkeepSlice.Run(Host, group, () =>
         {
-            if (failure is not null)
-                ExceptionDispatchInfo.Throw(failure);
-            Count(bytes);
-        }, (work, done) => Host.Background.RunNow(WorkPriority.Upkeep, work, done));
+            bytes += store.RunPurgeStep();
+            return true;
+        }, () => Count(bytes));
     }
 
     private void Count(long bytes)
@@ -115,14 +105,6 @@ internal sealed class ReplicaPurge(MetaLink meta, ReplicaGroup group, long purge
         RewrittenBytes += bytes;
         if (IsWritten)
             _budget.Spend(bytes);
-    }
-
-    private long Rewrite(IStoreMaintenance store, long micros)
-    {
-        var (bytes, endMicros) = (0L, Host.NowMicros + micros);
-        for (var step = 0; step < StepsPerSliceMax && Host.NowMicros < endMicros; step++)
-            bytes += store.RunPurgeStep();
-        return bytes;
     }
 
     /// <summary>The barrier's own entry has no deleted data, and a continuous backup keeps the last entry.</summary>

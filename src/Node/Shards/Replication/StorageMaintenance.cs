@@ -10,8 +10,6 @@ namespace ShardStore.Node.Shards.Replication;
 /// time is compacted, in short slices, during which that shard's requests wait. Owned by the loop.</summary>
 internal sealed class StorageMaintenance(ReplicaHost host)
 {
-    private const long SliceMicros = 5_000;
-    private const int StepsPerSliceMax = 64;
     private const int MeasuredPagesPerSlice = 4096;
     private const long CleaningMicros = 50_000;
 
@@ -119,23 +117,12 @@ internal sealed class StorageMaintenance(ReplicaHost host)
     {
         _lastGroup = group.Id;
         var isIdle = group.Checkpoints.IsIdle;
-        if (!group.Machine.MayRunInBackground)
+        _isRunning = true;
+        UpkeepSlice.Run(host, group, () =>
         {
             store.RunStep(isIdle);
-            return;
-        }
-        _isRunning = true;
-        group.Applier.RunInBackground(() =>
-        {
-            var end = host.NowMicros + SliceMicros;
-            for (var step = 0; step < StepsPerSliceMax && host.NowMicros < end && store.HasWork(isIdle); step++)
-                store.RunStep(isIdle);
-        }, failure =>
-        {
-            _isRunning = false;
-            if (failure is not null)
-                ExceptionDispatchInfo.Throw(failure);
-        }, (work, done) => host.Background.RunNow(WorkPriority.Upkeep, work, done));
+            return store.HasWork(isIdle);
+        }, () => _isRunning = false);
     }
 
     /// <summary>The log is cleaned as a side effect of commits, so an idle node makes some. On a full disk, they would
