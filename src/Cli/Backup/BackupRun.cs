@@ -118,8 +118,14 @@ internal sealed class BackupRun(BackupOptions options, WorkProgress progress)
                 progress.Say($"{problem.Message}; starting again");
             }
             await Task.Delay(Pause + (RestPerPause * cut.Paused), stop);
-            // If no node answers, the next cut fails and reports why.
-            await work.Leaders.RefreshAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            try
+            {
+                await work.Leaders.RefreshAsync(stop);
+            }
+            catch (AdminProblemException problem)
+            {
+                progress.Say($"could not find the current leaders: {problem.Message}");
+            }
         }
     }
 
