@@ -177,7 +177,9 @@ internal sealed class LogDevice(string directory, int pageBytes, SegmentFormat s
         byte[] buffer = ArrayPool<byte>.Shared.Rent(length);
         int intact = ReadBlocks(from, buffer.AsSpan(0, length), skipped + into.Length);
         int uncached = skipped & -ReadCache.BlockBytes;
-        int cachedEnd = (int)Math.Max(uncached, Math.Min(final - from, intact));
+        // Each further block would displace another one, and writing it misses the processor's cache.
+        int recordEnd = (skipped + WantedFor(into.Length) + ReadCache.BlockBytes - 1) & -ReadCache.BlockBytes;
+        int cachedEnd = (int)Math.Max(uncached, Math.Min(final - from, Math.Min(intact, recordEnd)));
         _cache?.Add(_cacheKey, from + uncached, buffer.AsSpan(uncached..cachedEnd));
         buffer.AsSpan(skipped, into.Length).CopyTo(into);
         ArrayPool<byte>.Shared.Return(buffer);
@@ -193,9 +195,10 @@ internal sealed class LogDevice(string directory, int pageBytes, SegmentFormat s
     {
         const int blockBytes = LogChecksums.BlockBytes;
         int skipped = (int)(address % blockBytes);
-        int wanted = Math.Max(bytes, _cache is null ? 0 : TypicalRecordBytes + (int)Sector);
-        return (address - skipped, (skipped + wanted + blockBytes - 1) & -blockBytes);
+        return (address - skipped, (skipped + WantedFor(bytes) + blockBytes - 1) & -blockBytes);
     }
+
+    private int WantedFor(int bytes) => Math.Max(bytes, _cache is null ? 0 : TypicalRecordBytes + (int)Sector);
 
     private unsafe void Write(nint source, int segment, long offset, int length)
     {

@@ -11,6 +11,8 @@ namespace ShardStore.Node.Shards.Replication;
 /// </summary>
 internal sealed class KeyPrefetch(ReplicaHost host, ReplicaGroup group)
 {
+    public const int PrefetchedBucketsMax = 16;
+
     /// <summary>Keys that are examined for one fetch. The others are read when they are needed.</summary>
     private const int KeysMax = 4096;
     private const int JobsMax = 32;
@@ -30,6 +32,20 @@ internal sealed class KeyPrefetch(ReplicaHost host, ReplicaGroup group)
     private bool _isStartPosted;
 
     public bool IsNeeded => !group.Stopped && !group.Machine.Store.IsInMemory;
+
+    /// <summary>Starts to load the index buckets of a queue's requests, so that their cache misses overlap.</summary>
+    public void PrefetchIndex(ClientRequest first)
+    {
+        var reader = TakeReader();
+        var request = first;
+        for (var i = 0; i < PrefetchedBucketsMax && request is { Queued.IsExamined: false }; i++)
+        {
+            if (request.Arguments.Count > 1)
+                reader.PrefetchIndex(Databases.KeysOf(request.Database), request.Arguments[1]);
+            request = request.Queued.Behind;
+        }
+        _readers.Push(reader);
+    }
 
     /// <summary>Notes which keys of a request are on disk.</summary>
     public void Examine(ClientRequest request) => Examine(request.Database, request.Spec, request.Arguments.List);
@@ -128,6 +144,8 @@ internal sealed class KeyPrefetch(ReplicaHost host, ReplicaGroup group)
 
     private static void Read(IStoreReader reader, (KeySpace Space, byte[] Key, Countdown Fetch)[] keys)
     {
+        foreach (var (space, key, _) in keys.Length > 1 ? keys : [])
+            reader.PrefetchIndex(space, key);
         foreach (var (space, key, _) in keys.Length > 1 ? keys : [])
             reader.BeginPrefetch(space, key);
         foreach (var (space, key, _) in keys)

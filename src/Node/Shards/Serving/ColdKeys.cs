@@ -16,10 +16,13 @@ internal sealed class ColdKeys(RequestDispatcher dispatcher, ReplicaGroup group)
     {
         if (!group.Prefetch.IsNeeded)
             return;
+        var examined = 0;
         for (var request = first;
             request is { Queued.IsExamined: false } && _fetching.Count < dispatcher.Loop.Options.HeldMax;
             request = request.Queued.Behind)
         {
+            if (examined++ % KeyPrefetch.PrefetchedBucketsMax == 0 && request.Queued.Behind is not null)
+                group.Prefetch.PrefetchIndex(request);
             request.Queued.IsExamined = true;
             group.Prefetch.Examine(request);
             if (group.Prefetch.FoundAny())
