@@ -9,9 +9,14 @@ internal static class LargeStoreBenchmark
 {
     private const string Whole = "all data";
     private const string Tenth = "a tenth";
-    private const string Wait = "Longest wait ms";
+    private const string ReadWait = "Longest GET ms";
+    private const string WriteWait = "Longest SET ms";
+    private const string DiskWait = "Longest fsync of another process ms";
     private const string Excess = "Peak MiB above memory-mb";
     private const int Seconds = 10;
+
+    /// <summary>A segment is sealed up to ten seconds after it has become cold.</summary>
+    private const int SealingSeconds = 11;
 
     private static readonly string[] s_costs = ["Fill CPU µs/op", "GET CPU µs/op", "SET CPU µs/op"];
 
@@ -35,7 +40,8 @@ internal static class LargeStoreBenchmark
     {
         foreach (var cost in s_costs)
             results.Expect(results.Median(Whole, cost) <= 1.5 * results.Median(Tenth, cost), $"{cost} stays level");
-        results.Expect(results.Median(Whole, Wait) < 100, "no client waits 100 ms");
+        results.Expect(results.Median(Whole, ReadWait) < 100, "no GET waits 100 ms");
+        results.Expect(results.Median(Whole, WriteWait) < 100, "no SET waits 100 ms");
         results.Expect(results.Median(Whole, Excess) <= 400, "the memory stays within what the manual says");
     }
 
@@ -52,25 +58,40 @@ internal static class LargeStoreBenchmark
         // The node compiles its code meanwhile.
         await using (run.Start(light))
             await run.WaitAsync(Seconds);
-        await using var probe = run.Start(light with { RatePerSecond = 200 });
+        await using var reads = run.Start(light with { RatePerSecond = 100, Reads = 1 });
+        await using var writes = run.Start(light with { RatePerSecond = 100, Reads = 0 });
+        using var disk = new DiskProbe(run.Cluster.Nodes.DirOf(0) + ".probe");
         var cpu = run.Cluster.CpuSeconds[0];
         await LoadGenerator.FillAsync(bulk, run.Stop);
         run.Record(s_costs[0], 1e6 * (run.Cluster.CpuSeconds[0] - cpu) / keys);
+        await AwaitSealingAsync(run);
         await CacheFilesAsync(run);
         run.Record(s_costs[1], await CostAsync(run, bulk with { Reads = 1 }));
         run.Record(s_costs[2], await CostAsync(run, bulk with { Reads = 0 }));
-        run.Record(Wait, probe.Take().Latencies.PercentileMs(100));
-        run.Expect(probe.Errors.Count == 0, "no request fails");
+        run.Record(ReadWait, reads.Take().Latencies.PercentileMs(100));
+        run.Record(WriteWait, writes.Take().Latencies.PercentileMs(100));
+        run.Record(DiskWait, disk.LongestMs);
+        run.Expect(reads.Errors.Count + writes.Errors.Count == 0, "no request fails");
         using var process = Process.GetProcessById(run.Cluster.Nodes.ProcessOf(0).Id);
         run.Record(Excess, (process.PeakWorkingSet64 >> 20) - memoryMb);
+    }
+
+    private static string[] FilesOf(Run run, string pattern) =>
+        Directory.GetFiles(Path.Combine(run.Cluster.Nodes.DirOf(0), "shards"), pattern, SearchOption.AllDirectories);
+
+    /// <summary>Reading a compressed segment costs more, so both stores must have compressed all that they will.
+    /// </summary>
+    private static async Task AwaitSealingAsync(Run run)
+    {
+        for (var before = -1; FilesOf(run, "log.*.hints").Length is var count && count != before; before = count)
+            await run.WaitAsync(SealingSeconds);
     }
 
     /// <summary>A kernel may reclaim the pages that were written minutes ago although it has free memory. Only the
     /// larger store would then read from the disk.</summary>
     private static async Task CacheFilesAsync(Run run)
     {
-        var shards = Path.Combine(run.Cluster.Nodes.DirOf(0), "shards");
-        foreach (var path in Directory.GetFiles(shards, "log.*", SearchOption.AllDirectories))
+        foreach (var path in FilesOf(run, "log.*"))
         {
             try
             {
