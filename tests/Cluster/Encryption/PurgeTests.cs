@@ -105,12 +105,13 @@ public sealed class PurgeTests : EncryptionScene
         using var client = await cluster.ConnectStandaloneAsync();
         var name = $"{Mark}:{round}";
         var fields = string.Join(' ', Enumerable.Range(0, 5000).Select(n => $"{n} {Mark}"));
-        var members = Enumerable.Range(0, 5000).Select(n => $"{n / 5:d4}" + (n % 5 == 0 ? "" : $"{Mark}{n}")).ToArray();
+        // These differ only after the mark, so it gets into the separators of their tree.
+        var members = Enumerable.Range(0, 2000).Select(n => $"{n / 5:d4}" + (n % 5 == 0 ? "" : $"{Mark}{n}"));
         string[] types = ["hash", "set", "zset", "stream", "json", "b", "c", "long"];
         Assert.DoesNotContain(client.Pipeline([
             $"hset large {fields}", "del large", $"set overwritten {Mark}", "set overwritten later",
-            $"zadd index 0 {string.Join(" 0 ", members)}",
-            $"zrem index {string.Join(' ', members.Where(member => member.Contains(Mark)))}",
+            .. members.Select(member => $"zadd index 0 {member}"),
+            .. members.Where(member => member.Contains(Mark)).Select(member => $"zrem index {member}"),
             $"set expired {Mark} px 1", $"shardstore.once 1 0 1 getdel {name}:a", "del changes:all",
             .. Enumerable.Range(0, 200).Select(n => $"del {name}:{n}"), .. types.Select(type => $"del {name}:{type}"),
             "script flush", $"function delete {Mark}", $"acl deluser {name}", $"lpop {name}:list",
