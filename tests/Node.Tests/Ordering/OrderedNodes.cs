@@ -60,6 +60,15 @@ internal sealed class OrderedNodes : IAsyncDisposable
         await runtime!.DisposeAsync();
     }
 
+    /// <summary>Removes a drained node. It is not asked anything meanwhile, because it stops itself as soon as it
+    /// learns of its removal.</summary>
+    public async Task RemoveAsync(int node)
+    {
+        _running.Remove(node, out var runtime);
+        await using (runtime)
+            await EnsureAsync(new RemoveNode(node), state => state.Removed.ContainsKey(node));
+    }
+
     /// <summary>Waits through an election, which a busy machine can cause at any time.</summary>
     public async Task<NodeRuntime> LeaderAsync()
     {
@@ -147,7 +156,7 @@ internal sealed class OrderedNodes : IAsyncDisposable
         OptionsOf(node), new NodeEnvironment
         {
             Loggers = NullLoggerFactory.Instance,
-            // One that was removed is told so, and stopped by the test.
+            // A removed node reports its removal here, which does not fail the test.
             OnFatal = (_, failure) => _failures.Enqueue($"n{node}: {failure}"),
         });
 

@@ -71,8 +71,7 @@ public sealed class SevenNodesTests(ITestOutputHelper output)
                 shard => shard.Replicas.All(copy => copy.Node != node))),
             () => $"n{node} still holds copies; moves: "
                 + string.Join('\n', nodes[node].Core.Meta.State.Migrations.Values) + nodes.Failures);
-        await nodes.EnsureAsync(new RemoveNode(node), state => state.Removed.ContainsKey(node));
-        await nodes.StopAsync(node);
+        await nodes.RemoveAsync(node);
         await nodes.WaitReadyAsync();
         var voters = Array.Empty<int>();
         await OrderedNodes.UntilAsync(
