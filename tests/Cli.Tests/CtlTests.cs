@@ -36,6 +36,16 @@ public sealed class CtlTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_view_that_the_node_postpones_is_requested_again()
+    {
+        const string NotNow = """{"type":"urn:shardstore:not-now","title":"Later","status":503,"detail":"not yet"}""";
+        _admin.Postpone("GET /api/v1/cluster", NotNow, Cluster("ok"));
+        var run = await CtlAsync("status");
+        Assert.Equal((0, 2), (run.ExitCode, _admin.Requests.Count));
+        Assert.StartsWith("The cluster is healthy.", run.Output);
+    }
+
+    [Fact]
     public async Task Health_is_that_of_the_asked_node()
     {
         _admin.Answer("GET /startedz", "ok\n");

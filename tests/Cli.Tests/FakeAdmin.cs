@@ -41,6 +41,9 @@ internal sealed class FakeAdmin : IAsyncDisposable
     public void Refuse(string request, int status, string problem) =>
         _answers[request] = new Queue<(int, string)>([(status, problem)]);
 
+    public void Postpone(string request, string problem, string thenBody) =>
+        _answers[request] = new Queue<(int, string)>([(503, problem), (200, thenBody)]);
+
     public ValueTask DisposeAsync() => _app.DisposeAsync();
 
     private async Task AnswerAsync(HttpContext context)

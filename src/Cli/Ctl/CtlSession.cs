@@ -9,6 +9,9 @@ internal sealed class CtlSession(AdminClient client, bool asJson, bool watch, Te
 {
     private static readonly TimeSpan WatchInterval = TimeSpan.FromSeconds(1);
 
+    /// <summary>Long enough for an election and a first plan, and short enough to report an outage promptly.</summary>
+    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);
+
     private readonly bool _isTerminal = !Console.IsOutputRedirected && output == Console.Out;
 
     public AdminClient Client { get; } = client;
@@ -21,7 +24,7 @@ internal sealed class CtlSession(AdminClient client, bool asJson, bool watch, Te
 
     /// <summary>Shows a view once, or until it is interrupted.</summary>
     public Task<int> ShowAsync(CtlView view, CancellationToken stop) =>
-        ShowAsync(view, ct => Client.GetAsync(view.Path, ct), ended: null, stop);
+        ShowAsync(view, ct => GetAsync(view.Path, ct), ended: null, stop);
 
     /// <summary>Shows what <paramref name="fetch"/> gives; watching ends when <paramref name="ended"/> says so.
     /// </summary>
@@ -39,6 +42,9 @@ internal sealed class CtlSession(AdminClient client, bool asJson, bool watch, Te
             await Task.Delay(WatchInterval / view.PollsPerDraw, stop);
         }
     }
+
+    private Task<string> GetAsync(string path, CancellationToken stop) =>
+        PostponedRequests.RepeatAsync(ct => Client.GetAsync(path, ct), s_patience, stop);
 
     private void Print(CtlView view, string json)
     {

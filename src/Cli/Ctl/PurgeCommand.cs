@@ -71,7 +71,7 @@ internal static class PurgeCommand
         {
             return Parse(client, await client.GetAsync($"{View.Path}/{last.Id}", stop));
         }
-        catch (AdminProblemException problem) when (problem is { IsFinal: false, Type: not null })
+        catch (AdminProblemException problem) when (problem.IsPostponed)
         {
             return last;
         }

@@ -144,24 +144,9 @@ internal static class StandbyCommand
         return view;
     }
 
-    /// <summary>Repeats a request that the node has postponed, as it does during an election.</summary>
     private static async Task<StandbyView> SendAsync(
-        AdminClient client, Func<AdminClient, CancellationToken, Task<string>> send, CancellationToken stop)
-    {
-        var waited = Stopwatch.StartNew();
-        while (true)
-        {
-            try
-            {
-                return Parse(client, await send(client, stop));
-            }
-            catch (AdminProblemException problem)
-                when (problem is { IsFinal: false, Type: not null } && waited.Elapsed < s_retryPatience)
-            {
-                await Task.Delay(s_poll, stop);
-            }
-        }
-    }
+        AdminClient client, Func<AdminClient, CancellationToken, Task<string>> send, CancellationToken stop) =>
+        Parse(client, await PostponedRequests.RepeatAsync(token => send(client, token), s_retryPatience, stop));
 
     private static StandbyView Parse(AdminClient client, string json) =>
         client.Parse(json, AdminJson.Default.StandbyView);

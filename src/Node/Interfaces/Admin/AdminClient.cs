@@ -162,4 +162,7 @@ public sealed class AdminProblemException(string message) : Exception(message)
 
     /// <summary>The cluster has said no, so that asking again is no use.</summary>
     public bool IsFinal { get; init; }
+
+    /// <summary>The node has responded, but cannot serve the request yet.</summary>
+    public bool IsPostponed => !IsFinal && Type is not null;
 }
