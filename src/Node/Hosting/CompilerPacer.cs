@@ -9,16 +9,23 @@ internal sealed class CompilerPacer(ITieredCompiler compiler, Func<bool> hasSpar
 {
     /// <summary>Optimized code needs about half of the CPU, so even a saturated node compiles with this share.
     /// </summary>
-    public const double ShareMin = 0.1;
+    public const double ShareMin = 0.05;
 
-    /// <summary>A longer time probably includes a pause of the container.</summary>
-    private const long OwedMicrosMax = 10_000;
+    /// <summary>A longer compilation probably includes pauses of the container.</summary>
+    private const long UnpausedMicrosMax = 10_000;
+
+    /// <summary>After a pause of the container, the compiler's thread has woken up within this time.</summary>
+    private const long WakeMicros = 2_000;
+
+    /// <summary>A saturated node compiles at least one method in this time.</summary>
+    private const long HoldMicrosMax = 3_000_000;
 
     private volatile float _quotaCores;
     private long _methods;
     private long _compiledMicros;
     private long _overdueAtMicros;
-    private long _resumesAtMicros;
+    private long _delayedAtMicros;
+    private long _delayDueMicros;
 
     /// <summary>Any thread. Without a quota, the kernel lets the other threads run beside the compiler.</summary>
     public void SetQuota(double? cores) => _quotaCores = (float)(cores ?? 0);
@@ -30,22 +37,34 @@ internal sealed class CompilerPacer(ITieredCompiler compiler, Func<bool> hasSpar
             return;
         if (compiler.Methods != _methods)
         {
-            var owedMicros = (share * Math.Max(0, _overdueAtMicros - nowMicros))
-                + (compiler.CompiledMicros - _compiledMicros);
-            _overdueAtMicros = nowMicros + (long)(Math.Min(owedMicros, OwedMicrosMax) / share);
+            var owedMicros = CpuOf(compiler.CompiledMicros - _compiledMicros);
+            _overdueAtMicros = Math.Max(_overdueAtMicros, nowMicros) + (long)(owedMicros / share);
+            _overdueAtMicros = Math.Min(_overdueAtMicros, nowMicros + HoldMicrosMax);
             NoteCompiled();
         }
-        if (nowMicros >= _overdueAtMicros || nowMicros < _resumesAtMicros - (compiler.DelayMicros / 2))
+        if (nowMicros >= _overdueAtMicros || nowMicros < _delayDueMicros)
             return;
         if (hasSpare())
-        {
             _overdueAtMicros = 0;
-            return;
-        }
-        _resumesAtMicros = Math.Max(_resumesAtMicros, nowMicros) + compiler.DelayMicros;
+        else
+            Delay(nowMicros);
+    }
+
+    /// <summary>The compiler resumes after a delay in which it has not been delayed again. A pause of the container
+    /// outlasts a delay, and both threads then wake up together, so this call may still count for the old one.
+    /// </summary>
+    private void Delay(long nowMicros)
+    {
+        var wasPaused = nowMicros - _delayedAtMicros >= compiler.DelayMicros;
+        _delayedAtMicros = nowMicros;
+        _delayDueMicros = nowMicros + (wasPaused ? WakeMicros : compiler.DelayMicros / 2);
         compiler.Delay();
         NoteCompiled();
     }
+
+    /// <summary>The compiler shares the quota with the event loop.</summary>
+    private double CpuOf(long elapsedMicros) => Math.Min(elapsedMicros, UnpausedMicrosMax)
+        + (Math.Max(0, elapsedMicros - UnpausedMicrosMax) * Math.Min(1, _quotaCores / 2));
 
     private void NoteCompiled() => (_methods, _compiledMicros) = (compiler.Methods, compiler.CompiledMicros);
 }

@@ -15,8 +15,8 @@ internal interface ITieredCompiler
 
     long DelayMicros { get; }
 
-    /// <summary>Suspends the thread for <see cref="DelayMicros"/> after its current method, or extends a suspension by
-    /// that time.</summary>
+    /// <summary>Suspends the thread for <see cref="DelayMicros"/> after its current method. Any number of calls during
+    /// one such period add one more.</summary>
     void Delay();
 }
 

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using FASTER.core;
 using ShardStore.Storage.Checkpoints;
 using Session = FASTER.core.ClientSession<FASTER.core.SpanByte, FASTER.core.SpanByte,
@@ -8,7 +9,9 @@ namespace ShardStore.Storage.Faster;
 
 /// <summary>One FASTER store with its one session and its files: stored keys to stored records. Used by one thread;
 /// only <see cref="CompleteCheckpoint"/> and readers run elsewhere. A store has one such log at a time; clearing it
-/// starts the next generation in a directory of its own.</summary>
+/// starts the next generation in a directory of its own.
+/// <para>The calls of the session are not inlined. Each expands to over 10 KB of code, which the JIT compiler would
+/// compile again for every caller, in a burst that exceeds a small container's quota.</para></summary>
 internal sealed class ShardLog : IDisposable
 {
     private static readonly TimeSpan s_versionShiftMax = TimeSpan.FromSeconds(30);
@@ -146,6 +149,7 @@ internal sealed class ShardLog : IDisposable
 
     /// <summary>Writes without reading the old record. A record with a TTL must not be in the mutable part of the log
     /// already.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public unsafe void Upsert(ReadOnlySpan<byte> storedKey, ReadOnlySpan<byte> stored)
     {
         _device.ThrowIfFailed();
@@ -161,6 +165,7 @@ internal sealed class ShardLog : IDisposable
         OnWritten();
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public unsafe void Delete(ReadOnlySpan<byte> storedKey)
     {
         _device.ThrowIfFailed();
@@ -247,6 +252,7 @@ internal sealed class ShardLog : IDisposable
         NextIndex?.Release();
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private unsafe bool ReadInSession(ReadOnlySpan<byte> storedKey, ReadSink sink)
     {
         fixed (byte* pinned = storedKey)
@@ -265,6 +271,7 @@ internal sealed class ShardLog : IDisposable
         }
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private unsafe void ReplaceInSession(ReadOnlySpan<byte> storedKey, ReadOnlySpan<byte> stored, ReadSink old)
     {
         fixed (byte* pinnedKey = storedKey, pinnedValue = stored)

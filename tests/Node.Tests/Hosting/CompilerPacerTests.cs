@@ -24,6 +24,28 @@ public sealed class CompilerPacerTests
     public void A_saturated_node_still_compiles() =>
         Assert.InRange(ShareOfCompiler(Cores, clients: 1), CompilerPacer.ShareMin / 2, 1.2 * CompilerPacer.ShareMin);
 
+    [Theory]
+    [InlineData(50_000, 1)]
+    [InlineData(50_000, 8)]
+    [InlineData(50_000, 40)]
+    [InlineData(100_000, 8)]
+    public void A_delay_outlasts_the_pauses_of_a_saturated_container(long periodMicros, int stepsPerMethod)
+    {
+        _compiler.StepsPerMethod = stepsPerMethod;
+        var pacer = new CompilerPacer(_compiler, () => false);
+        pacer.SetQuota(Cores);
+        for (var period = 0L; period < RunMicros; period += periodMicros)
+        {
+            for (long now = period, used = 0; used < Cores * periodMicros; now += StepMicros)
+            {
+                pacer.Turn(now);
+                used += _compiler.Step(now) ? 2 * StepMicros : StepMicros;
+            }
+        }
+        Assert.InRange(
+            _compiler.CpuMicros / (Cores * RunMicros), CompilerPacer.ShareMin / 3, 1.5 * CompilerPacer.ShareMin);
+    }
+
     [Fact]
     public void Without_a_quota_the_compiler_is_never_delayed()
     {
@@ -37,7 +59,7 @@ public sealed class CompilerPacerTests
         _compiler.MethodsMax = 10;
         ShareOfCompiler(Cores, clients: 1);
         Assert.Equal(10, _compiler.Methods);
-        Assert.InRange(_compiler.Delays, 1, 30);
+        Assert.InRange(_compiler.Delays, 1, 70);
     }
 
     [Fact]
@@ -55,40 +77,70 @@ public sealed class CompilerPacerTests
     private double ShareOfCompiler(double? quota, double clients)
     {
         var budget = new CpuBudget(Cores);
+        var now = 0L;
         var pacer = new CompilerPacer(_compiler, () => budget.HasSpare(
-            WorkPriority.Copy, _compiler.NowMicros,
-            _compiler.CompiledMicros + (long)(clients * Cores * _compiler.NowMicros)));
+            WorkPriority.Copy, now, _compiler.CpuMicros + (long)(clients * Cores * now)));
         pacer.SetQuota(quota);
-        while (_compiler.NowMicros < RunMicros)
+        for (; now < RunMicros; now += StepMicros)
         {
-            _compiler.Step();
-            pacer.Turn(_compiler.NowMicros);
+            _compiler.Step(now);
+            pacer.Turn(now);
         }
-        return _compiler.CompiledMicros / (Cores * RunMicros);
+        return _compiler.CpuMicros / (Cores * RunMicros);
     }
 
-    /// <summary>Compiles one method in each step.</summary>
+    /// <summary>Follows TieredCompilationManager in dotnet/runtime: a delay ends when the thread wakes up and finds
+    /// that no method has been called for the first time during its sleep.</summary>
     private sealed class ModelCompiler : ITieredCompiler
     {
-        private long _resumesAtMicros;
+        private bool _isDelayed;
+        private bool _isExtended;
+        private long? _wakesAtMicros;
+        private long? _beganAtMicros;
+        private int _steps;
 
         public long MethodsMax { get; set; } = long.MaxValue;
-        public long NowMicros { get; private set; }
+        public int StepsPerMethod { get; set; } = 1;
         public int Delays { get; private set; }
         public long Methods { get; private set; }
-        public long CompiledMicros => Methods * StepMicros;
+        public long CompiledMicros { get; private set; }
+        public long CpuMicros { get; private set; }
         public long DelayMicros => 25_000;
 
         public void Delay()
         {
             Delays++;
-            _resumesAtMicros = Math.Max(_resumesAtMicros, NowMicros) + DelayMicros;
+            _isExtended = _isDelayed;
+            _isDelayed = true;
         }
 
-        public void Step()
+        /// <summary>Returns whether the step used CPU.</summary>
+        public bool Step(long nowMicros)
         {
-            Methods += NowMicros >= _resumesAtMicros && Methods < MethodsMax ? 1 : 0;
-            NowMicros += StepMicros;
+            if (_beganAtMicros is null && (Sleeps(nowMicros) || Methods == MethodsMax))
+                return false;
+            _beganAtMicros ??= nowMicros;
+            CpuMicros += StepMicros;
+            if (++_steps % StepsPerMethod == 0)
+            {
+                Methods++;
+                CompiledMicros += nowMicros + StepMicros - _beganAtMicros.Value;
+                _beganAtMicros = null;
+            }
+            return true;
+        }
+
+        private bool Sleeps(long nowMicros)
+        {
+            if (nowMicros >= _wakesAtMicros)
+            {
+                _isDelayed = _isExtended;
+                _isExtended = false;
+                _wakesAtMicros = null;
+            }
+            if (_isDelayed)
+                _wakesAtMicros ??= nowMicros + DelayMicros;
+            return _isDelayed;
         }
     }
 }
