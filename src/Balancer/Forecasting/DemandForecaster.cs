@@ -22,6 +22,9 @@ public sealed class DemandForecaster
     /// <summary>The first member: it needs no history and no fit, and losses are told relative to its own.</summary>
     internal const int LastValueIndex = 0;
 
+    /// <summary>The LSTM takes about a millisecond for each, and a step of a round should take only a few.</summary>
+    private const int SeriesPerPause = 4;
+
     private readonly IDemandForecaster[] _members;
     private readonly string[] _names;
     private readonly int _baselines;
@@ -226,12 +229,13 @@ public sealed class DemandForecaster
         var asked = stale.FindAll(i => member == LastValueIndex || records[i].HasTriedFit(member));
         var inputs = asked.ConvertAll(
             i => new ForecastInput(series[i].History.Samples, series[i].PlacedShape, records[i].FitOf(member)));
-        if (inputs.Count > 0)
+        var answers = new List<QuantileForecast>(inputs.Count);
+        foreach (var batch in inputs.Chunk(Pause is null ? Math.Max(1, inputs.Count) : SeriesPerPause))
         {
             Pause?.Invoke();
+            answers.AddRange(_members[member].ForecastMany(batch, steps));
         }
 
-        var answers = _members[member].ForecastMany(inputs, steps);
         var forecasts = new QuantileForecast?[stale.Count];
         for (int place = 0, taken = 0; taken < asked.Count; place++)
         {

@@ -5,7 +5,7 @@ namespace ShardStore.Balancer;
 public static class SpareCpu
 {
     /// <summary>Copies fill a node up to this share of its CPU.</summary>
-    public const double UsedShareMax = 0.85;
+    public const double UsedShareMax = 0.75;
 
     /// <summary>The share that they get even on a saturated node.</summary>
     public const double ShareMin = 0.05;

@@ -65,6 +65,9 @@ internal sealed class ChainModel
 
     public int Source => _source;
 
+    /// <inheritdoc cref="Round.Pause"/>
+    public Action? Pause => _round.Pause;
+
     /// <summary>False if no node has any room for what the source is short of.</summary>
     public bool HasRoom { get; }
 

@@ -53,6 +53,7 @@ internal sealed class ChainSearch
                 ranked.Add((_model.GainOf(steps[place]) - steps[place].Cost, place));
         }
         Budget -= steps.Count;
+        _model.Pause?.Invoke();
         ranked.Sort(static (a, b) => (b.Gain, a.Place).CompareTo((a.Gain, b.Place)));
         for (var i = 0; i < Math.Min(ranked.Count, s_widths[depth]); i++)
             Follow(steps[ranked[i].Place], gain + ranked[i].Gain, cost, length);

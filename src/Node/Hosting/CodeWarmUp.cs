@@ -3,6 +3,7 @@ using System.Text.Json.Serialization.Metadata;
 using ShardStore.Balancer;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Replication;
@@ -11,7 +12,7 @@ using ShardStore.Storage;
 
 namespace ShardStore.Node.Hosting;
 
-/// <summary>Plans a relief, and runs a move, a split and a merge on scratch metadata. JSON and LINQ code over
+/// <summary>Plans a relief, and runs that move, a split and a merge on scratch metadata. JSON and LINQ code over
 /// value types cannot be fully precompiled, so the first real one would otherwise make every node compile hundreds of
 /// methods, all at the same moment and just when it is short of CPU.</summary>
 internal static class CodeWarmUp
@@ -31,9 +32,8 @@ internal static class CodeWarmUp
     /// <summary>Returns the scratch metadata.</summary>
     public static MetaState Run()
     {
-        PlanRelief();
         var change = Bootstrap();
-        Move(change);
+        Move(change, PlanRelief() with { Shard = new ShardId(1), To = new NodeId(2) });
         Reshard(change, new StartReshard(ReshardKind.Split, Shards: [1], Cuts: [1000], Reason: ""));
         Reshard(change, new StartReshard(ReshardKind.Merge, Shards: [2, 3], Cuts: [], Reason: ""));
 
@@ -43,7 +43,7 @@ internal static class CodeWarmUp
         return change.State;
     }
 
-    private static void PlanRelief()
+    private static Recommendation PlanRelief()
     {
         NodeId[] nodes = [.. Enumerable.Range(1, Nodes).Select(node => new NodeId(node))];
         var second = new ClusterSnapshot
@@ -66,6 +66,18 @@ internal static class CodeWarmUp
             })],
         };
         Invariant.Check(Planner.Relieve(second, nowMs: 1, seed: 1).Any(), "a saturated node is relieved");
+        // No move can take this much load off the node, so the round also searches for chains.
+        var overload = second with
+        {
+            Nodes = second.Nodes.SetItem(0, second.Nodes[0] with
+            {
+                Used = new ResourceAmounts(CpuCores: 2, 0, 0, 0),
+                Utilization = new ResourceFractions(Cpu: 2, 0, 0, 0),
+                RecentCpu = [.. Enumerable.Repeat(2.0, CpuSmoothing.Samples)],
+            }),
+        };
+        return Planner.Decide(overload, nowMs: 1, seed: 1).Recommendations
+            .First(row => row is { Kind: MoveKind.LeaderTransfer, SwappedFor: null });
     }
 
     private static MetaChange Bootstrap()
@@ -79,15 +91,18 @@ internal static class CodeWarmUp
         return change;
     }
 
-    private static void Move(MetaChange change)
+    private static void Move(MetaChange change, Recommendation row)
     {
-        var start = new StartMigration(MoveKind.LeaderTransfer, Shard: 1, From: 1, To: 2, Reason: "", Urgency: 0);
+        var proposal = new NewProposal(ProposedMove.Of(row), IsDrain: false);
+        RecommendationLedger.Note(change, RoundTrip(new NoteProposals([proposal], Gone: [0])));
+        var start = RecommendationKeeper.StartOf(row, method: "", needsApproval: false);
         var id = MigrationLedger.Start(change, RoundTrip(start)).Id;
         foreach (var next in new[] { MigrationStage.SwitchingOver, MigrationStage.Done })
         {
             var advance = new AdvanceMigration(id, change.State.Migrations[id].Stage, next, 0, 0, "");
             MigrationLedger.Advance(change, RoundTrip(advance));
         }
+        RecommendationLedger.Judge(change, RoundTrip(new JudgeRecommendation(Id: 1, new MoveOutcome(MoveHelp.Yes))));
     }
 
     private static void Reshard(MetaChange change, StartReshard start)

@@ -19,8 +19,9 @@ public enum WorkPriority
 /// </summary>
 public sealed class CpuBudget(double cores)
 {
-    /// <summary>Background work fills the CPU up to this share. The rest absorbs the bursts of requests.</summary>
-    public const double UsedShareMax = 0.85;
+    /// <summary>Background work fills the CPU up to this share. The rest absorbs the bursts of requests. It is below
+    /// the balancer's default threshold, so that such work never looks like an overload.</summary>
+    public const double UsedShareMax = 0.75;
 
     /// <summary>The share that copies get even on a saturated node, which they may have to relieve.</summary>
     public const double CopyShareMin = 0.05;

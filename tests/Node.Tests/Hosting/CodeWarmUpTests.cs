@@ -12,6 +12,7 @@ public sealed class CodeWarmUpTests
         var state = CodeWarmUp.Run();
 
         Assert.Equal(MigrationStage.Done, Assert.Single(state.Migrations.Values).Stage);
+        Assert.NotNull(Assert.Single(state.Recommendations.Values).Outcome);
         Assert.Equal([ReshardStage.Done, ReshardStage.Done], state.Reshards.Records.Values.Select(each => each.Stage));
         Assert.Equal(4, Assert.Single(state.Shards.Keys));
     }

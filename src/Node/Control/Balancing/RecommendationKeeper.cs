@@ -80,6 +80,20 @@ public sealed class RecommendationKeeper(LoadKeeper loads)
             && MayStart(round.Snapshot.Policy, row, RecordOf(view, row), round.AtMs))
         .Select(row => StartOf(row, round));
 
+    internal static StartMigration StartOf(Recommendation row, string method, bool needsApproval) => new(
+        row.Kind, row.Shard.Value, row.From.Value, row.To.Value, row.Explanation, row.Urgency.Score)
+    {
+        PolicyVersion = row.PolicyVersion,
+        Recommended = new RecommendedStart(
+            row.Cause, row.Strategy, method, row.Expected,
+            [.. row.Alternatives.Take(RejectedKept)
+                .Select(move => new RejectedTarget(move.Shard.Value, move.To.Value, move.Kind, move.Reason))],
+            needsApproval)
+        {
+            SwappedFor = row.SwappedFor?.Value ?? 0,
+        },
+    };
+
     private static bool IsUnjudged(RecommendationRecord record) =>
         record is { State: RecommendationState.Done, Outcome: null, Expected: not null };
 
@@ -137,17 +151,6 @@ public sealed class RecommendationKeeper(LoadKeeper loads)
         };
     }
 
-    private static StartMigration HalfOf(Recommendation row, ControllerRound round) => new(
-        row.Kind, row.Shard.Value, row.From.Value, row.To.Value, row.Explanation, row.Urgency.Score)
-    {
-        PolicyVersion = row.PolicyVersion,
-        Recommended = new RecommendedStart(
-            row.Cause, row.Strategy, round.ForecastOf(row.Shard.Value)?.Method ?? "", row.Expected,
-            [.. row.Alternatives.Take(RejectedKept)
-                .Select(move => new RejectedTarget(move.Shard.Value, move.To.Value, move.Kind, move.Reason))],
-            NeedsApproval(round.Snapshot.Policy, row))
-        {
-            SwappedFor = row.SwappedFor?.Value ?? 0,
-        },
-    };
+    private static StartMigration HalfOf(Recommendation row, ControllerRound round) =>
+        StartOf(row, round.ForecastOf(row.Shard.Value)?.Method ?? "", NeedsApproval(round.Snapshot.Policy, row));
 }
