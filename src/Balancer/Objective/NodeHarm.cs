@@ -70,28 +70,39 @@ internal sealed class NodeHarm
             gains[span] += (before[span] - after[span]) * (after[span] > before[span] ? AddedFactor : 1);
     }
 
+    /// <summary>The part of a node's harm that one resource causes.</summary>
+    public void Read(ResourceCurves curves, int node, Span<double> rates)
+    {
+        rates.Clear();
+        var change = NodeChange.None(node);
+        Add(curves, change, rates, cores: 0, Importance.After(change));
+    }
+
     private void Fill(in NodeChange change, Span<double> rates, double cores)
     {
         rates.Clear();
-        var loads = _loads.AsSpan(0, rates.Length);
         var importance = Importance.After(change);
         foreach (var curves in _state.Resources)
+            Add(curves, change, rates, cores, importance);
+    }
+
+    private void Add(ResourceCurves curves, in NodeChange change, Span<double> rates, double cores, double importance)
+    {
+        var loads = _loads.AsSpan(0, rates.Length);
+        curves.Read(change, loads);
+        var busy = curves.Resource == Resource.Cpu ? cores / curves.Capacity(change.Node) : 0;
+        var lead = curves.IsFilled
+            ? FillLeadSeconds * double.MaxNative(0, loads[1].Median - loads[0].Median) / _state.Grid.Times.End(1)
+            : 0;
+        for (var span = 1; span < rates.Length; span++)
         {
-            curves.Read(change, loads);
-            var busy = curves.Resource == Resource.Cpu ? cores / curves.Capacity(change.Node) : 0;
-            var lead = curves.IsFilled
-                ? FillLeadSeconds * double.MaxNative(0, loads[1].Median - loads[0].Median) / _state.Grid.Times.End(1)
-                : 0;
-            for (var span = 1; span < rates.Length; span++)
-            {
-                // The cores that leave at a peak may be more than the node uses in a quieter span.
-                var median = double.MaxNative(0, loads[span].Median + busy) + lead;
-                var spread = double.Lerp(loads[1].Spread, loads[span].Spread, OpenPart);
-                rates[span] += curves.IsFilled
-                    ? _overload * PerFill * double.MaxNative(0, median - curves.Limit)
-                    : importance * ((_overload * HarmTable.Overload(median - curves.Limit, spread))
-                        + (_latency * HarmTable.Slow(median)));
-            }
+            // The cores that leave at a peak may be more than the node uses in a quieter span.
+            var median = double.MaxNative(0, loads[span].Median + busy) + lead;
+            var spread = double.Lerp(loads[1].Spread, loads[span].Spread, OpenPart);
+            rates[span] += curves.IsFilled
+                ? _overload * PerFill * double.MaxNative(0, median - curves.Limit)
+                : importance * ((_overload * HarmTable.Overload(median - curves.Limit, spread))
+                    + (_latency * HarmTable.Slow(median)));
         }
     }
 }

@@ -18,14 +18,20 @@ internal static class VisibleGain
     /// <summary>The CPU that is attributed to a shard bounds its cost, however little the cost model knows.</summary>
     private const double CostErrorMax = 0.3;
 
+    /// <summary>A copy or a chain costs the busy node CPU, so it must gain this many times the noise of its load.
+    /// </summary>
+    private const double CostlySigmas = 2;
+
     public static bool IsShownBy(Round round, PlannedAction action)
     {
         var (state, (_, source, target, _)) = (round.State, action.Away);
-        var harm = round.Harm.Of(source);
+        Span<double> harm = stackalloc double[state.Grid.Times.Count];
         Span<(double Median, double Spread)> left = stackalloc (double, double)[harm.Length];
         Span<(double Median, double Spread)> right = stackalloc (double, double)[harm.Length];
         foreach (var curves in state.Resources)
         {
+            // Every copy frees disk space, which does not help a node that is short of something else.
+            round.Harm.Read(curves, source, harm);
             curves.Read(action.AtSource(state), left);
             curves.Read(action.AtTarget(state), right);
             for (var span = 1; span < harm.Length; span++)
@@ -50,8 +56,12 @@ internal static class VisibleGain
         Math.Max(curves.Limit, curves.Peak(source) - DoubtOf(state, curves, source, target))
         - LullOf(state, curves, target);
 
+    /// <summary>By how much a node must exceed its limit to be worth a chain.</summary>
+    public static double ChainExcessMin(PlanState state, ResourceCurves curves, int node) =>
+        SurgeOf(state, curves, node) + (CostlySigmas * NoiseOf(curves, node));
+
     /// <summary>The part of a node's present load that may pass by itself.</summary>
-    public static double SurgeOf(PlanState state, ResourceCurves curves, int node) =>
+    private static double SurgeOf(PlanState state, ResourceCurves curves, int node) =>
         curves == state.Cpu ? Math.Max(0, state.Nodes[node].CpuSurge) : 0;
 
     /// <summary>The load that may return to a node by itself.</summary>
@@ -60,8 +70,9 @@ internal static class VisibleGain
 
     /// <summary>By how much the measurements may overstate the difference between two nodes.</summary>
     private static double DoubtOf(PlanState state, ResourceCurves curves, int source, int target) =>
-        SurgeOf(state, curves, source) + (curves.Noise[source] / curves.Capacity(source))
-        + (curves.Noise[target] / curves.Capacity(target));
+        SurgeOf(state, curves, source) + NoiseOf(curves, source) + NoiseOf(curves, target);
+
+    private static double NoiseOf(ResourceCurves curves, int node) => curves.Noise[node] / curves.Capacity(node);
 
     /// <summary>Two standard errors of the cost of the shard that moves, as a share of that cost.</summary>
     private static double CostError(Round round, ResourceCurves curves, PlannedAction action)
@@ -90,6 +101,7 @@ internal static class VisibleGain
         var led = 1;
         foreach (var shard in state.ShardsOf(source))
             led += state.Leader(shard) == source ? 1 : 0;
-        return Math.Max(least, Math.Min(curves.Noise[source] / curves.Capacity(source), explained / (2 * led)));
+        var noise = NoiseOf(curves, source) * (action.Slower.Kind == MoveKind.LeaderTransfer ? 1 : CostlySigmas);
+        return Math.Max(least, Math.Min(noise, explained / (2 * led)));
     }
 }

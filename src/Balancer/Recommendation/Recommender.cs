@@ -147,8 +147,9 @@ internal sealed class Recommender(Round round)
                 Begin(chain);
         }
 
-        bool IsOver(int node) => Array.Exists(_state.Resources, curves => curves.Limit
-            < (isImmediate ? curves.Median(node, 1) : curves.Peak(node)) - VisibleGain.SurgeOf(_state, curves, node))
+        bool IsOver(int node) => Array.Exists(_state.Resources, curves =>
+            (isImmediate ? curves.Median(node, 1) : curves.Peak(node)) - curves.Limit
+            > VisibleGain.ChainExcessMin(_state, curves, node))
             && IsBelieved(node);
     }
 

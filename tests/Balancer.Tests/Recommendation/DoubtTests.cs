@@ -32,8 +32,29 @@ public class DoubtTests
     }
 
     [Theory]
+    [InlineData(0.002, false)]
+    [InlineData(0.02, false)]
+    [InlineData(0.08, true)]
+    public void A_copy_off_a_busy_node_must_clearly_lower_its_cpu_although_it_frees_disk_space(double cores, bool moves)
+    {
+        var policy = BalancingPolicy.Default with { Mode = BalancerMode.Reactive, PinnedShards = [1] };
+        var cluster = new TestCluster { Policy = policy }.AddNodes(2).AddShard(0.95 - cores, [1]).AddShard(cores, [1]);
+        for (var node = 1; node <= 2; node++)
+        {
+            cluster.ChangeNode(node, load => load with
+            {
+                NoiseCores = 0.03,
+                Capacity = new ResourceAmounts(0, 0, DiskBytes: 1e9, 0),
+                Used = new ResourceAmounts(0, 0, DiskBytes: 1e8, 0),
+            });
+        }
+
+        Assert.Equal(moves, cluster.Decide().Recommendations.Length > 0);
+    }
+
+    [Theory]
     [InlineData(0.3, 100e6)]
-    [InlineData(0.75, 40e6)]
+    [InlineData(0.65, 40e6)]
     [InlineData(1.2, 20e6)]
     public void A_copy_is_as_fast_as_the_spare_cpu_of_the_leader_that_sends_it(double leader, double bytesPerSecond)
     {
