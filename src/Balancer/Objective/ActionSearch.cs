@@ -141,11 +141,12 @@ internal sealed class ActionSearch(Round round, int source, (int First, int Last
         foreach (var curves in _state.Resources)
         {
             var (from, to) = (curves.Median(source, span), curves.Median(action.Away.To, span));
+            var targetMax = curves == _state.Cpu ? Math.Min(from, round.TargetCpuMax) : from;
             curves.Read(action.AtSource(_state), loads);
             var left = loads[span].Median;
             curves.Read(action.AtTarget(_state), loads);
             if (left > Math.Max(curves.Limit, from) + 1e-9
-                || loads[span].Median > Math.Max(curves.Limit, Math.Max(from, to)) + 1e-9
+                || loads[span].Median > Math.Max(curves.Limit, Math.Max(targetMax, to)) + 1e-9
                 || (action.Start == 0 && round.AwaitsRoom(curves, action, source)))
             {
                 return true;

@@ -58,6 +58,10 @@ internal sealed class Round
     /// <summary>Is called between the steps of the round, and may block.</summary>
     public Action? Pause { get; init; }
 
+    /// <summary>The share of its CPU beyond which no action may take its target, however full the source is.
+    /// </summary>
+    public double TargetCpuMax { get; init; } = double.PositiveInfinity;
+
     /// <summary>Null where nobody will ask.</summary>
     public RefusalLog? Refusals { get; set; }
 

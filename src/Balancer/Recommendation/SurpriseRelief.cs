@@ -7,6 +7,10 @@ namespace ShardStore.Balancer;
 /// last second is therefore divided among the shards that it leads, and is expected to stay.</summary>
 internal static class SurpriseRelief
 {
+    /// <summary>A stall of a moment looks like a large overload, which must not saturate a second node. A lasting one
+    /// is shared further by the regular rounds.</summary>
+    private const double TargetCpuMax = 0.95;
+
     /// <param name="second">The measurements of one second, without smoothing.</param>
     /// <param name="nowMs">Unix milliseconds.</param>
     /// <param name="seed">Decides between targets that are exactly alike.</param>
@@ -33,7 +37,10 @@ internal static class SurpriseRelief
                 Limits = second.Policy.Limits with { SettleSeconds = 0 },
             },
         };
-        var round = new Round(UnservedDemand.Add(measured), nowMs, seed, PredictiveParts.All, isExplained: true);
+        var round = new Round(UnservedDemand.Add(measured), nowMs, seed, PredictiveParts.All, isExplained: true)
+        {
+            TargetCpuMax = TargetCpuMax,
+        };
         var recommender = new Recommender(round);
         recommender.PlanTransfersFromSaturated();
         return recommender.Ranked().Where(row => row.ExecuteAtMs <= nowMs);

@@ -67,6 +67,16 @@ public class SurpriseReliefTests
         Assert.Empty(Relieve(unserved: 0.5));
     }
 
+    [Theory]
+    [InlineData(0.4, true)]
+    [InlineData(0.7, false)]
+    public void A_large_backlog_of_one_second_does_not_saturate_a_second_node(double others, bool moves)
+    {
+        for (var node = 2; node <= 4; node++)
+            _cluster.AddShard(others, [node]);
+        Assert.Equal(moves, Relieve(unserved: 0.8).Length > 0);
+    }
+
     private Recommendation[] Relieve(double unserved) => [.. Planner.Relieve(
         _cluster.ChangeNode(1, node => node with { UnservedShare = unserved }).Snapshot(), TestCluster.NowMs, seed: 1)];
 }

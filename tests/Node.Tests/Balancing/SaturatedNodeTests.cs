@@ -54,6 +54,26 @@ public sealed class SaturatedNodeTests
         Assert.Empty(Relieve());
     }
 
+    [Theory]
+    [InlineData(200, false)]
+    [InlineData(600, true)]
+    public void A_backlog_that_outlasts_a_transfer_is_relieved_by_another_node(int laterMs, bool moves)
+    {
+        Live(cpu: 1, unserved: 1);
+        var first = Relieve()[0];
+        var id = _cluster.Apply(first).Id;
+        foreach (var next in new[] { MigrationStage.SwitchingOver, MigrationStage.Done })
+            _cluster.Apply(new AdvanceMigration(id, _cluster.State.Migrations[id].Stage, next, 0, 0, ""));
+        Assert.Equal(MigrationStage.Done, _cluster.State.Migrations[id].Stage);
+        _cluster.Apply(new ReportLeaders([new LeaderReport(first.Shard, first.To, Term: 5)]));
+
+        Live(cpu: 1, unserved: 1, laterMs);
+
+        var starts = Relieve();
+        Assert.Equal(moves, starts.Length > 0);
+        Assert.DoesNotContain(starts, start => start.To == first.To);
+    }
+
     [Fact]
     public void A_new_policy_applies_before_the_next_round()
     {
@@ -65,14 +85,14 @@ public sealed class SaturatedNodeTests
     private StartMigration[] Relieve() =>
         [.. _balancer.Relieve(_cluster.ViewOf(1), NowMs, _cluster.WallMs).Cast<StartMigration>()];
 
-    private void Live(float cpu, float unserved)
+    private void Live(float cpu, float unserved, int laterMs = 1_000)
     {
-        _cluster.MonotonicMicros += 1_000_000;
-        _cluster.WallMs += 1_000;
+        _cluster.MonotonicMicros += 1_000 * laterMs;
+        _cluster.WallMs += laterMs;
         for (var node = 1; node <= TestCluster.Nodes; node++)
         {
             int[] led = [.. _cluster.State.Shards.Values.Where(shard => shard.LeaderNode == node).Select(s => s.Id)];
-            var used = new NodeUtilization(node, (uint)(NowMs / 1000))
+            var used = new NodeUtilization(node, (uint)NowMs)
             {
                 CpuShare = node == 1 ? cpu : 0.1f,
                 ErrorsPerSecond = 0,

@@ -11,9 +11,10 @@ public sealed class UnservedSamplerTests
 
     [Theory]
     [InlineData(0, 40, 0)]
-    [InlineData(0, 600, 0.8)]
-    [InlineData(900, 900, 0.3)]
-    [InlineData(900, 600, 0)]
+    [InlineData(0, 600, 1.2)]
+    [InlineData(900, 900, 0.9)]
+    [InlineData(900, 600, 0.3)]
+    [InlineData(900, 400, 0)]
     [InlineData(0, 100_000, 1.5)]
     public void A_backlog_counts_while_it_is_long_and_does_not_drain(int before, int after, double share)
     {

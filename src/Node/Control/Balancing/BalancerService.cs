@@ -161,7 +161,7 @@ public sealed class BalancerService(
     /// thread, also during a round.</summary>
     public IEnumerable<MetaCommand> Relieve(MetaView view, long nowMonotonicMs, long unixMs)
     {
-        if (Latest is not { } last || snapshots.Refresh(last.Snapshot, view, nowMonotonicMs, unixMs) is not { } second
+        if (Latest is not { } last || snapshots.Refresh(last, view, nowMonotonicMs, unixMs) is not { } second
             || !second.Nodes.Any(node => node.UnservedShare > 0))
             return [];
         var decision = last.Decision with

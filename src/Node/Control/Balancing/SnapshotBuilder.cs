@@ -29,6 +29,9 @@ public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads
     /// <summary>The time that a sample covers, less the time in which the end of a move is recorded.</summary>
     private const long SampleMs = 900;
 
+    /// <summary>A backlog that is left this long after a move belongs to the shards that have stayed.</summary>
+    private const long RedirectMs = 400;
+
     private const int UsualSecondsMax = 30;
 
     /// <summary>A saturation may begin in the middle of a sample, and the CPU for compiling code is not counted.
@@ -112,8 +115,9 @@ public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads
 
     /// <summary>Any thread: the last round's snapshot with the present placement and the newest second. Null if the
     /// policy or the members have changed since.</summary>
-    public ClusterSnapshot? Refresh(ClusterSnapshot last, MetaView view, long nowMonotonicMs, long unixMs)
+    public ClusterSnapshot? Refresh(ControllerRound round, MetaView view, long nowMonotonicMs, long unixMs)
     {
+        var last = round.Snapshot;
         var nodes = last.Nodes.ToDictionary(node => node.Id.Value);
         if (last.Policy.Version != (view.Policy?.Version ?? 0) || !view.KnowsAllHolders()
             || !view.Nodes.All(node => nodes.ContainsKey(node.Number)))
@@ -138,20 +142,25 @@ public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads
         {
             var now = MeasuredOf(record, nowMonotonicMs);
             var sampledMs = unixMs - (telemetry.Node(record.Number)?.AgeMs(nowMonotonicMs) ?? 0);
-            // A sample that shows an earlier placement makes its node neither a source nor a target.
-            var isOutdated = LastMoveMs(finished, known.Id) > sampledMs - SampleMs || view.Active.Any(move =>
+            var isTransferring = view.Active.Any(move =>
                 move.Kind == MoveKind.LeaderTransfer && (move.From == record.Number || move.To == record.Number));
+            var settledMs = isTransferring ? 0 : sampledMs - LastMoveMs(finished, known.Id);
+            // A node that has just stalled has served less than it must, and would seem to have room.
+            var cpu = now.UnservedShare > 0 || LastMoveMs(finished, known.Id) > round.AtMs
+                ? now.Utilization.Cpu
+                : Math.Max(now.Utilization.Cpu, known.Utilization.Cpu);
             return known with
             {
                 State = now.State,
                 IsLeaving = now.IsLeaving,
                 IsStarting = now.IsStarting,
                 InMaintenance = record.IsInMaintenance(unixMs),
-                IsUnstable = known.IsUnstable || isOutdated || view.Unreachable.Contains(record.Number),
-                UnservedShare = isOutdated ? 0 : now.UnservedShare,
+                // A sample that partly shows an earlier placement understates the load of a target.
+                IsUnstable = known.IsUnstable || settledMs < SampleMs || view.Unreachable.Contains(record.Number),
+                UnservedShare = settledMs < RedirectMs ? 0 : now.UnservedShare,
                 Entry = now.Entry,
-                Utilization = known.Utilization with { Cpu = now.Utilization.Cpu },
-                Used = known.Used with { CpuCores = now.Utilization.Cpu * known.CapacityCores },
+                Utilization = known.Utilization with { Cpu = cpu },
+                Used = known.Used with { CpuCores = cpu * known.CapacityCores },
             };
         }
     }

@@ -16,7 +16,7 @@ public sealed class UnservedSampler
 
     /// <summary>A backlog counts as the additional rate that would remove it in this time. Clients that wait send less,
     /// so it often stops growing although the node remains overloaded.</summary>
-    private const double DrainSeconds = 3;
+    private const double DrainSeconds = 1;
 
     /// <summary>After a pause of the process, the node has served next to nothing.</summary>
     private const double ShareMax = 1.5;
