@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Microsoft.Win32.SafeHandles;
 using ShardStore.Storage.Encryption;
 using ShardStore.Storage.Files;
@@ -72,6 +73,7 @@ internal sealed class CheckpointScrub : IScrub
         }
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private int ReadManifest()
     {
         _manifestRead = true;
@@ -106,6 +108,9 @@ internal sealed class CheckpointScrub : IScrub
         }
     }
 
+    /// <summary>With all of this inlined, optimizing <see cref="Read"/> takes a small container's quota for seconds.
+    /// </summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private int ReadPage(int index)
     {
         int length = PageChecks.LengthOf(_manifest, index);
