@@ -18,6 +18,7 @@ public sealed class SeparatorSweepTests
         _shard.Write(add[0] switch { 'x' => "xgroup create k g $ mkstream", 'j' => "json.set k $ {}", _ => "del k" });
         Fill(add, remove);
         var content = _shard.Read(read);
+        Assert.True(HasMark());
 
         Sweep(_ => { });
 

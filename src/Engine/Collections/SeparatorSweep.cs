@@ -126,18 +126,19 @@ public sealed class SeparatorSweep : IRecordVisitor, IDisposable
         _from = [];
     }
 
-    private Invocation BuildCommand()
+    private Invocation? BuildCommand()
     {
         var command = SeparatorCommand.Begin();
         var bytes = 0;
         foreach (var (head, tree, separator) in _stale.TakeWhile(_ => bytes < BytesPerCommand))
         {
-            TryOpen(head);
+            if (!TryOpen(head))
+                continue;
             SeparatorCommand.Add(command, _keys.Database, head.Key, tree, separator);
             bytes += head.Key.Length + separator.Length;
         }
         _isUnconfirmed = true;
-        return command;
+        return bytes > 0 ? command : null;
     }
 
     private void Confirm()
