@@ -18,9 +18,11 @@ internal static class VisibleGain
     /// <summary>The CPU that is attributed to a shard bounds its cost, however little the cost model knows.</summary>
     private const double CostErrorMax = 0.3;
 
-    /// <summary>A copy or a chain costs the busy node CPU, so it must gain this many times the noise of its load.
-    /// </summary>
-    private const double CostlySigmas = 2;
+    /// <summary>Every move costs a busy node CPU, so it must gain this many times the noise of the load.</summary>
+    private const double GainSigmas = 2;
+
+    /// <summary>A gain is small if it is less than this part of the node's largest shard.</summary>
+    private const double SmallShare = 0.25;
 
     public static bool IsShownBy(Round round, PlannedAction action)
     {
@@ -44,7 +46,8 @@ internal static class VisibleGain
                     var doubt = DoubtOf(state, curves, source, target) + (CostError(round, curves, action) * relief);
                     relief = Math.Min(relief, curves.Median(source, span) - filled - doubt);
                 }
-                if (harm[span] > round.Worth.TransferRent && relief > Least(state, curves, action, span))
+                if (harm[span] > round.Worth.TransferRent
+                    && relief > Least(state, curves, action, span, left[span].Spread))
                     return true;
             }
         }
@@ -58,7 +61,7 @@ internal static class VisibleGain
 
     /// <summary>By how much a node must exceed its limit to be worth a chain.</summary>
     public static double ChainExcessMin(PlanState state, ResourceCurves curves, int node) =>
-        SurgeOf(state, curves, node) + (CostlySigmas * NoiseOf(curves, node));
+        SurgeOf(state, curves, node) + (GainSigmas * NoiseOf(curves, node));
 
     /// <summary>The part of a node's present load that may pass by itself.</summary>
     private static double SurgeOf(PlanState state, ResourceCurves curves, int node) =>
@@ -84,7 +87,7 @@ internal static class VisibleGain
     }
 
     /// <summary>Stored bytes are known exactly, so any that are freed count.</summary>
-    private static double Least(PlanState state, ResourceCurves curves, PlannedAction action, int span)
+    private static double Least(PlanState state, ResourceCurves curves, PlannedAction action, int span, double spread)
     {
         if (curves.IsFilled)
             return 1e-9;
@@ -97,11 +100,11 @@ internal static class VisibleGain
             : ReliefMin;
         if (curves.Noise[source] == 0)
             return least;
-        // A gain below the noise of the measurements counts only if the node has no larger shards to give.
-        var led = 1;
+        // A gain within the errors of the measurements or the forecast counts only if there are no larger shards.
+        var largest = 0.0;
         foreach (var shard in state.ShardsOf(source))
-            led += state.Leader(shard) == source ? 1 : 0;
-        var noise = NoiseOf(curves, source) * (action.Slower.Kind == MoveKind.LeaderTransfer ? 1 : CostlySigmas);
-        return Math.Max(least, Math.Min(noise, explained / (2 * led)));
+            largest = Math.Max(largest, curves.Amount(shard, state.HolderRole(shard, source), span));
+        var error = Math.Max(GainSigmas * NoiseOf(curves, source), spread);
+        return Math.Max(least, Math.Min(error, SmallShare * largest / curves.Capacity(source)));
     }
 }

@@ -53,6 +53,18 @@ public class DoubtTests
     }
 
     [Theory]
+    [InlineData(0.001, true)]
+    [InlineData(0.1, false)]
+    public void A_small_shard_does_not_move_for_a_gain_within_the_error_of_the_forecast(double sigma, bool moves)
+    {
+        var cluster = new TestCluster { Policy = BalancingPolicy.Default with { PinnedShards = [1] } }.AddNodes(2)
+            .AddShard(0.88, [1, 2], TestCluster.Flat(0.88, sigma)).AddShard(0.02, [1, 2], TestCluster.Flat(0.02))
+            .ChangeNode(1, node => node with { NoiseCores = 0.005 });
+
+        Assert.Equal(moves, cluster.Decide().Recommendations.Length > 0);
+    }
+
+    [Theory]
     [InlineData(0.3, 100e6)]
     [InlineData(0.65, 40e6)]
     [InlineData(1.2, 20e6)]
