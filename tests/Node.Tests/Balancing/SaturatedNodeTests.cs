@@ -74,6 +74,19 @@ public sealed class SaturatedNodeTests
         Assert.DoesNotContain(starts, start => start.To == first.To);
     }
 
+    [Theory]
+    [InlineData(1, 0)]
+    [InlineData(3, 0.5)]
+    public void A_regular_round_counts_only_a_backlog_that_lasts(int seconds, double unserved)
+    {
+        for (var second = 0; second < seconds; second++)
+            Live(cpu: 1, unserved: 0.5f);
+
+        var round = _balancer.Decide(_cluster.ViewOf(1), NowMs, _cluster.WallMs);
+
+        Assert.Equal(unserved, round.Snapshot.Nodes[0].UnservedShare);
+    }
+
     [Fact]
     public void A_new_policy_applies_before_the_next_round()
     {

@@ -40,6 +40,7 @@ public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads
 
     private readonly ResourceWatch _resources = new(telemetry);
     private readonly StorageWatch _storage = new(telemetry);
+    private readonly LastingBacklogs _backlogs = new();
     private readonly CopySpeed _copies = new(shard => telemetry.Demand(shard)?.Demand);
     private Dictionary<int, long> _knownSinceMs = [];
     private long _leadingSinceMs;
@@ -55,13 +56,15 @@ public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads
         _resources.Observe(view, nowMonotonicMs);
         ObserveStorage(view, nowMonotonicMs);
         NoteTime(view, nowMonotonicMs);
-        return new ClusterSnapshot
+        var second = new ClusterSnapshot
         {
             Nodes = [.. view.Nodes.Select(node => MeasuredOf(node, nowMonotonicMs))],
             Shards = [.. view.Map.Shards.Select(ShardOf)],
             InFlight = MoveRecords.InFlight(view),
             Resharding = ReshardingOf(view),
         };
+        _backlogs.Observe(second);
+        return second;
     }
 
     public void ObserveStorage(MetaView view, long nowMonotonicMs) => _storage.Observe(view, nowMonotonicMs);
@@ -89,7 +92,7 @@ public sealed class SnapshotBuilder(ClusterTelemetry telemetry, LoadKeeper loads
                     IsUnstable = telemetry.Health.ProbationOf(node.Number, nowMonotonicMs) is not null
                         || view.Unreachable.Contains(node.Number),
                 },
-                node.Limits, policy.Limits.TargetFillMax)).Select(_storage.Complete)],
+                node.Limits, policy.Limits.TargetFillMax)).Select(_storage.Complete).Select(_backlogs.Complete)],
             Shards = [.. view.Map.Shards.Select(shard => view.IsLeader ? SmoothedOf(shard) : ShardOf(shard))
                 .Select(shard => _storage.Complete(shard) with
                 {
