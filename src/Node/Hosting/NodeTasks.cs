@@ -81,8 +81,9 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
 
     private Task ControlAsync(CancellationToken stop)
     {
+        var rounds = new RoundPacer();
         var readings = node.Environment.Shared?.AddNode(() => node.Loops.CpuMicros + node.Committer.CpuMicros)
-            ?? new ProcessReadings();
+            ?? new ProcessReadings { RoundMicros = () => rounds.CpuMicros };
         var capacity = NodeCapacity.OfThisProcess(node.Identity.Number, node.Options.CapacityCores);
         var sampler = new NodeSampler(readings, node.Counters, capacity, (uint)(node.Clock.WallMs / 1000))
         {
@@ -98,7 +99,7 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
             SetProcessCores = node.Environment.Shared is null ? BackgroundPool.Shared.SetCores : null,
             SetQuota = node.Environment.Shared is null ? compiler.SetQuota : null,
         };
-        node.Models.Pause = node.Environment.Shared is null ? new RoundPacer().Pause : null;
+        node.Models.Pause = node.Environment.Shared is null ? rounds.Pause : null;
         var parts = new ControllerParts(node.Core, node.Loops, node.Stalls.Watch, quota);
         var sampling = new LoadSampling(node.Core, sampler, node.Telemetry, node.Feed)
         {

@@ -3,14 +3,13 @@ using ShardStore.Storage.Background;
 
 namespace ShardStore.Node.Hosting;
 
-/// <summary>Makes a round of the balancer wait for the CPU budget between its steps. The wait is bounded, because the
-/// round also decides on repairs and on the relief of this very node. For one thread at a time.</summary>
+/// <summary>Makes a round of the balancer wait for the CPU budget between its steps. For one thread at a time.
+/// </summary>
 internal sealed class RoundPacer
 {
-    private const long PatienceMicrosMax = 4_000_000;
-
-    /// <summary>Rounds wait for at most this share of the time.</summary>
-    private const double WaitShareMax = 0.5;
+    /// <summary>Rounds get this share of a saturated node, because they also decide on repairs and on its relief.
+    /// </summary>
+    private const double ShareMin = 0.1;
 
     /// <summary>A wakeup costs CPU too, so shorter steps are run together.</summary>
     private const long StepMicrosMin = 1_000;
@@ -18,24 +17,24 @@ internal sealed class RoundPacer
     /// <summary>After a longer time, the thread has done other work than that of a round.</summary>
     private const long StepMicrosMax = 500_000;
 
-    private double _patienceMicros = PatienceMicrosMax;
-    private long _lastMicros = SystemClock.NowMicros;
     private long _resumedMicros;
-    private (int Thread, long Micros) _cpu;
+    private long _cpuMicros;
+    private (int Thread, long Micros) _resumedCpu;
+
+    /// <summary>The CPU time of all steps so far. Any thread.</summary>
+    public long CpuMicros => Volatile.Read(ref _cpuMicros);
 
     public void Pause()
     {
         var nowMicros = SystemClock.NowMicros;
         if (nowMicros - _resumedMicros < StepMicrosMin)
             return;
-        _patienceMicros = Math.Min(PatienceMicrosMax, _patienceMicros + (WaitShareMax * (nowMicros - _lastMicros)));
-        _lastMicros = nowMicros;
-        var cpu = (Thread: Environment.CurrentManagedThreadId, Micros: ThreadCpu.Micros());
-        var isSameRound = cpu.Thread == _cpu.Thread && nowMicros - _resumedMicros < StepMicrosMax;
-        var stepMicros = isSameRound ? cpu.Micros - _cpu.Micros : StepMicrosMin;
-        if (_patienceMicros > 0)
-            BackgroundPool.Shared.WaitForTurn(stepMicros, (long)_patienceMicros);
-        (_cpu, _resumedMicros) = (cpu with { Micros = ThreadCpu.Micros() }, SystemClock.NowMicros);
-        _patienceMicros -= _resumedMicros - nowMicros;
+        var thread = Environment.CurrentManagedThreadId;
+        var isSameRound = thread == _resumedCpu.Thread && nowMicros - _resumedMicros < StepMicrosMax;
+        var stepMicros = isSameRound ? ThreadCpu.Micros() - _resumedCpu.Micros : 0;
+        Interlocked.Add(ref _cpuMicros, stepMicros);
+        BackgroundPool.Shared.WaitForTurn(stepMicros, ShareMin);
+        _resumedCpu = (thread, ThreadCpu.Micros());
+        _resumedMicros = SystemClock.NowMicros;
     }
 }

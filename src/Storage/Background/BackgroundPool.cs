@@ -10,7 +10,7 @@ public sealed class BackgroundPool
     /// <summary>A split scans one store and fills up to four, and each of them may wait for the disk.</summary>
     private const int UrgentThreads = 4;
 
-    private const int SleepMsMin = 10;
+    private const int SleepMs = 10;
 
     private readonly object _gate = new();
     private readonly CpuBudget _budget = new(Environment.ProcessorCount);
@@ -91,23 +91,15 @@ public sealed class BackgroundPool
             return _budget.HasSpare(WorkPriority.Copy, NowMicros, ProcessCpuMicros);
     }
 
-    /// <summary>For work that keeps a thread of its own: charges its last step as that of a copy, and blocks until the
-    /// next one is admitted, or for at most the given time.</summary>
-    public void WaitForTurn(long stepCpuMicros, long microsMax)
+    /// <summary>For work that keeps a thread of its own: blocks after a step until the process has CPU to spare, but
+    /// only for so long that the work gets <paramref name="shareMin"/> of the CPU.</summary>
+    public void WaitForTurn(long stepCpuMicros, double shareMin)
     {
-        for (long end = NowMicros + microsMax; NowMicros < end; stepCpuMicros = 0)
-        {
-            long waitMicros;
-            lock (_gate)
-            {
-                if (stepCpuMicros > 0)
-                    _budget.Charge(WorkPriority.Copy, NowMicros, stepCpuMicros);
-                if (TryAdmit(WorkPriority.Copy))
-                    return;
-                waitMicros = Math.Min(_budget.WaitMicros(WorkPriority.Copy, NowMicros), end - NowMicros);
-            }
-            Thread.Sleep((int)Math.Max(SleepMsMin, waitMicros / 1000));
-        }
+        long end;
+        lock (_gate)
+            end = NowMicros + (long)(stepCpuMicros / (shareMin * _budget.Cores)) - stepCpuMicros;
+        while (!HasSpare() && (end - NowMicros) / 1000 is > 0 and var leftMs)
+            Thread.Sleep((int)Math.Min(SleepMs, leftMs));
     }
 
     /// <summary>Runs a step that has been admitted, or that protects data or disk space.</summary>

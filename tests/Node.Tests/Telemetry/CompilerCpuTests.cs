@@ -41,12 +41,12 @@ public sealed class CompilerCpuTests : IDisposable
     }
 
     [Fact]
-    public void It_is_no_load_of_a_node()
+    public void It_and_the_rounds_of_the_balancer_are_no_load_of_a_node()
     {
         Run(8, ".NET Tiered JIT", 99);
         var before = (long)Environment.CpuUsage.TotalTime.TotalMicroseconds;
-        var read = new ProcessReadings(_proc).Read().CpuMicros;
-        Assert.InRange(read + 1_000_000, before, (long)Environment.CpuUsage.TotalTime.TotalMicroseconds);
+        var read = new ProcessReadings(_proc) { RoundMicros = () => 2_000_000 }.Read().CpuMicros;
+        Assert.InRange(read + 3_000_000, before, (long)Environment.CpuUsage.TotalTime.TotalMicroseconds);
     }
 
     /// <summary>A thread has had so many ticks and one in the kernel, and a method was compiled.</summary>

@@ -10,10 +10,13 @@ public sealed class ProcessReadings(string procDirectory = "/proc/self") : INode
     private readonly string _ioPath = Path.Combine(procDirectory, "io");
     private readonly CompilerCpu _compiler = new(procDirectory);
 
+    /// <summary>The CPU time of the balancer's rounds so far.</summary>
+    public Func<long> RoundMicros { get; init; } = static () => 0;
+
     public NodeReading Read()
     {
-        // Compiling fills a node that has just started or got new work. It passes by itself, and no move cures it.
-        var cpuMicros = (long)Environment.CpuUsage.TotalTime.TotalMicroseconds - _compiler.ReadMicros();
+        // The compiler and the rounds take what clients leave, so they would fill a node that no move can relieve.
+        var cpuMicros = (long)Environment.CpuUsage.TotalTime.TotalMicroseconds - _compiler.ReadMicros() - RoundMicros();
         var (read, written) = ReadDiskBytes();
         return new NodeReading(SystemClock.NowMicros, cpuMicros, Environment.WorkingSet)
         {
