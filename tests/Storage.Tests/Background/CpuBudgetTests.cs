@@ -13,8 +13,8 @@ public sealed class CpuBudgetTests
     private double _cpuMicros;
 
     [Theory]
-    [InlineData(0, 0.85)]
-    [InlineData(0.6, 0.25)]
+    [InlineData(0, 0.75)]
+    [InlineData(0.6, 0.15)]
     [InlineData(0.95, 0.05)]
     public void A_copy_gets_what_the_clients_leave_and_never_starves(double clients, double expected) =>
         Assert.Equal(expected, Run(seconds: 20, clients, WorkPriority.Copy)[0], tolerance: 0.01);
@@ -24,7 +24,7 @@ public sealed class CpuBudgetTests
     {
         double[] shares = Run(seconds: 20, clients: 0.6, WorkPriority.Upkeep, WorkPriority.Copy);
         Assert.Equal(0.01, shares[0], tolerance: 0.005);
-        Assert.Equal(0.24, shares[1], tolerance: 0.01);
+        Assert.Equal(0.14, shares[1], tolerance: 0.01);
     }
 
     [Fact]
@@ -33,14 +33,14 @@ public sealed class CpuBudgetTests
         Run(seconds: 5, clients: 0, WorkPriority.Copy);
         Assert.InRange(Run(seconds: 0.05, clients: 0.9, WorkPriority.Copy)[0], 0, 0.07);
         Run(seconds: 60, clients: 1, WorkPriority.Copy);
-        Assert.InRange(Run(seconds: 1, clients: 0, WorkPriority.Copy)[0], 0.6, 0.85);
+        Assert.InRange(Run(seconds: 1, clients: 0, WorkPriority.Copy)[0], 0.53, 0.75);
     }
 
     [Fact]
     public void An_idle_time_saves_no_burst()
     {
         Run(seconds: 60, clients: 0);
-        Assert.InRange(Run(seconds: 0.5, clients: 0.6, WorkPriority.Copy)[0], 0.2, 0.31);
+        Assert.InRange(Run(seconds: 0.5, clients: 0.6, WorkPriority.Copy)[0], 0.12, 0.19);
     }
 
     [Fact]
