@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 using ShardStore.Tests;
 using ShardStore.Tests.Nodes;
 using ShardStore.Tests.Redis;
@@ -122,8 +123,9 @@ public sealed class RedisToolsTests(ThreeNodes nodes, ITestOutputHelper output)
     private async Task FlushAsync() =>
         Assert.All(await AskEachNodeAsync("FLUSHALL"), answer => Assert.Equal("+OK", answer));
 
-    private async Task<int> CountKeysAsync(string prefix) =>
-        (await AskEachNodeAsync($"KEYS {prefix}*")).Sum(answer => answer.Split(prefix).Length - 1);
+    /// <summary>For a while after a leader transfer, both nodes list the shard's keys.</summary>
+    private async Task<int> CountKeysAsync(string prefix) => (await AskEachNodeAsync($"KEYS {prefix}*"))
+        .SelectMany(answer => Regex.Matches(answer, prefix + @"\S*?\d{12}")).DistinctBy(key => key.Value).Count();
 
     private async Task<List<string>> AskEachNodeAsync(string command)
     {
