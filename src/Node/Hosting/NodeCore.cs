@@ -90,6 +90,8 @@ public sealed class NodeCore
             (Balancing, Scaling) = controller.NewJobs(Metadata);
         Backup = new ContinuousBackup(Hosts, Metadata, founding.Backup, founding.Self.DiskId);
         Roles = new ClusterRoles(Hosts, Metadata, Backup, founding.Backup, StandbySeamsOf(founding));
+        // The map of a standby leads to an empty shard, which a promotion deletes with anything written to it.
+        Hosts.Gate.Opening += Routing.PublishIfStale;
         Recovery = new MajorityRecovery(Hosts, Metadata, founding.Recovery, Transactions.OpenCommits);
         ServePurges(founding.Purge);
         // Ahead of what is on each loop, which acts on the record that is published here.

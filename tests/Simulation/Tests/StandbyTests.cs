@@ -30,6 +30,25 @@ public sealed class StandbyTests
         static SimulatedWorld NewWorld(int seed) => new(seed);
     }
 
+    [Fact]
+    public void A_promoted_node_serves_no_request_with_the_map_of_the_standby()
+    {
+        var play = new StandbyPlay(_world, withFaults: false);
+        var standby = play.Standby;
+        play.Demote(play.Primary);
+        standby.Operate(
+            "begin", StandbyPlay.Promotion(allowsLoss: false), () => standby.Role.Role != ClusterRole.Standby);
+
+        foreach (var node in standby.Cluster.Nodes)
+        {
+            _world.Events.RunUntil(_world.NowMicros + 30_000_000, () => node.Core!.Roles.ClosedBecause is null);
+
+            Assert.Null(node.Core!.Roles.ClosedBecause);
+            Assert.Equal(
+                node.Core.Meta.State.Shards.Keys.Order(), node.Core.Routing.Map.Shards.Select(each => each.Id).Order());
+        }
+    }
+
     /// <summary>Random promotions rarely meet the moment between the commits of a transaction.</summary>
     [Fact]
     public void A_transaction_that_only_its_home_has_committed_is_completed()

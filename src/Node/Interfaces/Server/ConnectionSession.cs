@@ -188,9 +188,12 @@ public sealed class ConnectionSession
     /// command could then overtake earlier ones, which the old shard is still forwarding.</summary>
     internal bool PinMap()
     {
-        _map = Server.Cluster.Map;
-        var hasChanged = _map.Retired.Count != _retiredShards;
-        _retiredShards = _map.Retired.Count;
+        // A promotion may open the gate before the command reaches it, and the command then needs the new map.
+        var isOpen = Server.Gate.Reason is null;
+        var map = Server.Cluster.Map;
+        _map = isOpen ? map : null;
+        var hasChanged = map.Retired.Count != _retiredShards;
+        _retiredShards = map.Retired.Count;
         return hasChanged;
     }
 

@@ -11,11 +11,16 @@ public sealed class ServiceGate
     /// <summary>On the first loop.</summary>
     public event Action? Closed;
 
+    /// <summary>On the first loop, before any thread finds the gate open.</summary>
+    public event Action? Opening;
+
     /// <summary>Why the node serves no data, or null if it does.</summary>
     public string? Reason => _reason;
 
     public void Set(string? reason)
     {
+        if (_reason is not null && reason is null)
+            Opening?.Invoke();
         var closes = _reason is null && reason is not null;
         _reason = reason;
         if (closes)
