@@ -225,7 +225,7 @@ public sealed class TenantRateTests
             SendOnNewConnection();
         _calm.Run(Second);
         var share = (double)UnitsMax / RequestUnits.Write / (webClients + workers.Length);
-        Assert.All(workers, worker => Assert.InRange(RateOf(6 * Second, worker), 0.7 * share, 1.5 * share));
+        Assert.All(workers, worker => Assert.InRange(RateOf(18 * Second, worker), 0.7 * share, 1.5 * share));
 
         void SendOnNewConnection()
         {
