@@ -195,8 +195,10 @@ internal sealed class StandbyPlay
         site.Await("accept a write", () => site.Client.Receipts.Any(
             receipt => receipt.AcknowledgedMs > site.Role.Standby?.Promotion?.TimeMs));
         site.Client.Stop();
-        site.Await("finish its transactions", () => site.Leaders.All(each => each.Shard!.Commands.Intents.All is []));
         Run(4_000_000);
+        site.ComeToRest();
+        // While nodes crash, a shard without a leader would hide its unfinished transactions.
+        site.Await("finish its transactions", () => site.Leaders.All(each => each.Shard!.Commands.Intents.All is []));
         site.ComeToRest();
         var keys = KeysOf(site.Leaders.Select(group => group.Machine.Store));
         var half = Primary.Client.Receipts.Find(each => each.Keys.Count(keys.Contains) is 1 && each.Keys.Length == 2);
