@@ -31,21 +31,28 @@ public sealed class LstmForecaster : IDemandForecaster, IDisposable
     public string? LoadProblem { get; private set; }
 
     /// <summary>Verifies the file of the shipped model, but loads ONNX Runtime only for the first history that is long
-    /// enough. The library takes about 20 MiB, and most nodes never forecast.</summary>
+    /// enough. The library takes about 20 MiB, and most nodes never forecast. <paramref name="pause"/> is called
+    /// between the steps of that load, and may block.</summary>
     public static bool TryLoadShippedOnDemand(
-        [NotNullWhen(true)] out LstmForecaster? forecaster, [NotNullWhen(false)] out string? problem)
+        Action pause, [NotNullWhen(true)] out LstmForecaster? forecaster, [NotNullWhen(false)] out string? problem)
     {
         var path = Path.Combine(AppContext.BaseDirectory, ShippedModel);
         try
         {
             _ = ForecastModelFile.Read(path);
-            (forecaster, problem) = (new LstmForecaster(new(() => OnnxModel.Load(path))), null);
+            (forecaster, problem) = (new LstmForecaster(new(Load)), null);
             return true;
         }
         catch (ForecastModelException e)
         {
             (forecaster, problem) = (null, e.Message);
             return false;
+        }
+
+        OnnxModel Load()
+        {
+            OnnxSession.CompileNativeCalls(pause);
+            return OnnxModel.Load(path);
         }
     }
 

@@ -46,6 +46,22 @@ internal sealed partial class OnnxSession : SafeHandle
         });
     }
 
+    /// <summary>At its first use, the package binds hundreds of native functions, and .NET compiles a stub for each
+    /// type of delegate. This compiles them one at a time, so that the burst does not use up a container's quota.
+    /// </summary>
+    public static void CompileNativeCalls(Action pause)
+    {
+        const nint NeverCalled = 1;
+        foreach (var type in typeof(OrtEnv).Assembly.GetTypes())
+        {
+            if (type.IsDefined(typeof(UnmanagedFunctionPointerAttribute), inherit: false))
+            {
+                _ = Marshal.GetDelegateForFunctionPointer(NeverCalled, type);
+                pause();
+            }
+        }
+    }
+
     /// <summary>The model's own metadata.</summary>
     public IReadOnlyDictionary<string, string> Metadata() => Checked(() => _session.ModelMetadata.CustomMetadataMap);
 

@@ -168,22 +168,23 @@ internal sealed class PartOptions(NodeOptions options, ClusterMembership identit
 
     public ModelsInForce NewModels(ILogger logger)
     {
-        var founding = LoadForecaster();
+        ModelsInForce? models = null;
+        var founding = LoadForecaster(pause: () => models?.Pause?.Invoke());
         if (founding.Forecaster.ModelProblem is { } problem)
             ControllerLog.ModelUnusable(logger, problem);
-        return new ModelsInForce(founding, LoadForecaster);
+        return models = new ModelsInForce(founding, LoadForecaster);
     }
 
     /// <summary>With the model of the start. One that cannot be used is told by the forecaster, which goes on without
     /// it.</summary>
-    private LoadedForecaster LoadForecaster()
+    private LoadedForecaster LoadForecaster(Action pause)
     {
         LstmForecaster? model;
         string? problem;
         if (options.ModelPath is { } path)
             LstmForecaster.TryLoad(path, out model, out problem);
         else
-            LstmForecaster.TryLoadShippedOnDemand(out model, out problem);
+            LstmForecaster.TryLoadShippedOnDemand(pause, out model, out problem);
         return With(model, problem);
     }
 

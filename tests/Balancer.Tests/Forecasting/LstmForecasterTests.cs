@@ -45,6 +45,22 @@ public class LstmForecasterTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public void A_load_on_demand_pauses_between_its_steps_and_gives_the_same_forecast()
+    {
+        var pauses = 0;
+        var history = GeneratedLoad.DayCurve(3 * Day, noise: 100, seed: 24);
+        Assert.True(LstmForecaster.TryLoadShippedOnDemand(() => pauses++, out var loaded, out var problem), problem);
+        using var lstm = loaded;
+        Assert.Equal(0, pauses);
+
+        var forecast = lstm.Forecast(history, GeneratedLoad.Daily, Steps);
+
+        Assert.InRange(pauses, 100, 10_000);
+        Assert.Equal(
+            ShippedModel.Lstm.Forecast(history, GeneratedLoad.Daily, Steps).At(Steps, 0.5), forecast.At(Steps, 0.5));
+    }
+
+    [Fact]
     public void Follows_a_level_shift()
     {
         var values = GeneratedLoad.LevelShift(1000, stepsSince: 24, seed: 23);
