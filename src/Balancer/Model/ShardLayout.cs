@@ -30,6 +30,10 @@ public sealed record ShardLayout(int FirstSlot, int LastSlot)
     /// <summary>The highest step of the shard's whole history.</summary>
     public double PeakOpsPerSecond { get; init; }
 
+    /// <summary>The most CPU that executing the shard's requests has taken in a step. Null if the step with the most
+    /// requests has no such measurement, as in an imported history.</summary>
+    public double? PeakExecutionCores { get; init; }
+
     /// <summary>The share of its parent's bytes that the shard was created with, or 0 if that is unknown.</summary>
     public double BytesShare { get; init; }
 

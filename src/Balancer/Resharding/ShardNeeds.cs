@@ -59,9 +59,16 @@ internal sealed class ShardNeeds
         ? ExpectedPeakCores(shard) * Math.Max(0, 1 - (_state.Cpu.Costs.Of(shard, ReplicaRole.Follower) / leading))
         : 0;
 
-    /// <summary>What the busiest step of the shard's history would need at today's cost of a request.</summary>
-    public double RecordedPeakCores(int shard) =>
-        (Shards[shard].Layout?.PeakOpsPerSecond ?? 0) * _state.Cpu.Costs.Of(shard, ReplicaRole.Leader);
+    /// <summary>What the busiest step of the shard's history would need at today's cost of a request. Requests that
+    /// were cheaper than today's, such as those of a bulk load, count for less.</summary>
+    public double RecordedPeakCores(int shard)
+    {
+        var load = Shards[shard];
+        var ops = load.Layout?.PeakOpsPerSecond ?? 0;
+        if (load is { Layout.PeakExecutionCores: { } cores, ExecutionCpuSeconds: > 0 and { } seconds })
+            ops = Math.Min(ops, cores / seconds);
+        return ops * _state.Cpu.Costs.Of(shard, ReplicaRole.Leader);
+    }
 
     /// <summary>The highest load in the shard's history or in the upper range of its forecast.</summary>
     public double HighestCores(int shard)

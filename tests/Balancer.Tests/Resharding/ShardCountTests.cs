@@ -145,6 +145,27 @@ public class ShardCountTests
         Assert.All(splits, split => Assert.Equal(2, split.Shards[0].Value));
     }
 
+    [Theory]
+    [InlineData(null, true)]
+    [InlineData(1.0, true)]
+    [InlineData(0.05, false)]
+    public void A_burst_of_cheaper_requests_counts_for_less(double? relativeCost, bool isSplit)
+    {
+        const double secondsPerRequest = 1e-4;
+        var cluster = Cluster(EvenBounds(12), nodes: 3, cores: 0.3, bytes: 12e8).ChangeShard(2, shard => shard with
+        {
+            Forecast = TestCluster.Ramp(0.025, 0.025),
+            ExecutionCpuSeconds = secondsPerRequest,
+            Layout = shard.Layout! with
+            {
+                SlotLoads = [.. Enumerable.Repeat(1f, shard.Layout.Slots)],
+                PeakOpsPerSecond = 60 * shard.Demand.OpsPerSecond,
+                PeakExecutionCores = 60 * shard.Demand.OpsPerSecond * secondsPerRequest * relativeCost,
+            },
+        });
+        Assert.Equal(isSplit, cluster.Decide().Reshards.Any(split => split.Explanation.Contains("burst")));
+    }
+
     [Fact]
     public void A_shard_that_is_slow_to_copy_is_split_while_the_cluster_has_few()
     {

@@ -29,7 +29,7 @@ public sealed class ShardLayouts(LoadKeeper loads)
     private readonly float[] _slotLoads = new float[ShardMap.SlotCount];
 
     /// <summary>The history changes once in a step, and reading all of it in every round would be slow.</summary>
-    private readonly Dictionary<int, float> _peaks = [];
+    private readonly Dictionary<int, Peak> _peaks = [];
     private long _peaksStep;
     private (long Step, float[] Rates) _slotPeaks = (-1, []);
 
@@ -75,12 +75,14 @@ public sealed class ShardLayouts(LoadKeeper loads)
         var range = new ShardRange(shard.Id, shard.FirstSlot, shard.LastSlot);
         var root = BootstrapShardOf(range.FirstSlot, view.FoundingShards);
         var crossings = view.Reshards.Crossings;
+        var peak = PeakOf(shard.Id, unixMs);
         var layout = new ShardLayout(range.FirstSlot, range.LastSlot)
         {
             HasFailedToSplit = view.Reshards.HasFailedSince(shard.Id, cooledMs),
             SlotLoads = SlotLoadsOf(range),
             SlotPeaks = SlotPeaksOf(range, unixMs),
-            PeakOpsPerSecond = PeakOf(shard.Id, unixMs),
+            PeakOpsPerSecond = peak.OpsPerSecond,
+            PeakExecutionCores = peak.ExecutionCores,
             CrossedCuts = crossings.Bytes.IsEmpty ? []
                 : [.. Enumerable.Range(range.FirstSlot, SlotsOf(range)).Select(at => crossings.WasCrossed(at, unixMs))],
             Root = root == BootstrapShardOf(range.LastSlot, view.FoundingShards) ? root : 0,
@@ -97,7 +99,7 @@ public sealed class ShardLayouts(LoadKeeper loads)
         };
     }
 
-    private float PeakOf(int shard, long unixMs)
+    private Peak PeakOf(int shard, long unixMs)
     {
         lock (_gate)
         {
@@ -108,10 +110,21 @@ public sealed class ShardLayouts(LoadKeeper loads)
             if (_peaks.TryGetValue(shard, out var known))
                 return known;
         }
-        var history = loads.Series(new MeasureKey(SeriesKind.Shard, shard, LoadMeasure.Ops), loads.StepSeconds);
-        var peak = history.Values.Where(float.IsFinite).DefaultIfEmpty().Max();
+        var peak = ReadPeak(shard);
         lock (_gate)
             return _peaks[shard] = peak;
+    }
+
+    private Peak ReadPeak(int shard)
+    {
+        var ops = loads.Series(new MeasureKey(SeriesKind.Shard, shard, LoadMeasure.Ops), loads.StepSeconds);
+        var cpuKey = new MeasureKey(SeriesKind.Shard, shard, new LoadMeasure(LoadMetric.CpuMicrosPerSecond));
+        var cpu = loads.Series(cpuKey, loads.StepSeconds);
+        var highest = Highest(ops);
+        var highestMs = ops.StartUnixMs + (1000L * ops.StepSeconds * Array.IndexOf(ops.Values, highest));
+        return new Peak(highest, cpu.At(highestMs) > 0 ? Highest(cpu) / 1e6 : null);
+
+        static float Highest(LoadSeries series) => series.Values.Where(float.IsFinite).DefaultIfEmpty().Max();
     }
 
     private ImmutableArray<float> SlotPeaksOf(ShardRange range, long unixMs)
@@ -146,4 +159,6 @@ public sealed class ShardLayouts(LoadKeeper loads)
 
     /// <summary>The inverse of how <see cref="BootstrapLayout"/> divides the slots.</summary>
     private static int BootstrapShardOf(int slot, int shards) => ((((slot + 1) * shards) - 1) / ShardMap.SlotCount) + 1;
+
+    private sealed record Peak(float OpsPerSecond, double? ExecutionCores);
 }
