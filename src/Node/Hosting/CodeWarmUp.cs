@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using ShardStore.Balancer;
@@ -6,6 +7,7 @@ using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Coordination.Questions;
+using ShardStore.Node.Interfaces.Admin;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Storage;
@@ -22,11 +24,14 @@ internal static class CodeWarmUp
     /// <summary>A node that has just started needs its CPU for elections and for catching up.</summary>
     private static readonly TimeSpan s_delay = TimeSpan.FromSeconds(10);
 
-    public static async Task RunLaterAsync(CancellationToken stop)
+    public static async Task RunLaterAsync(IPEndPoint? admin, CancellationToken stop)
     {
         await Task.Delay(s_delay, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!stop.IsCancellationRequested)
-            Run();
+        if (stop.IsCancellationRequested)
+            return;
+        Run();
+        if (admin is not null)
+            await AdminWarmUp.RunAsync(admin, stop);
     }
 
     /// <summary>Returns the scratch metadata.</summary>

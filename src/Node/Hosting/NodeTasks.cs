@@ -132,7 +132,7 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
         var watching = BackgroundLoop.RestartOnFailureAsync(
             "stall detection", () => node.Stalls.RunAsync(stop), node.Logger, stop);
         var warming = BackgroundLoop.RestartOnFailureAsync(
-            "code warm-up", () => CodeWarmUp.RunLaterAsync(stop), node.Logger, stop);
+            "code warm-up", () => CodeWarmUp.RunLaterAsync(node.Admin?.EndPoint, stop), node.Logger, stop);
         if (redis is not null)
             await redis.AnnounceAsync(stop);
         // A listener completes before the node stops only if it has failed.

@@ -1,3 +1,5 @@
+using ShardStore.Node.Interfaces.Admin;
+
 namespace ShardStore.Node.Tests.Admin;
 
 /// <summary>What holds for every path: problems, foreign pages, health.</summary>
@@ -15,6 +17,10 @@ public sealed class HttpRulesTests : IAsyncLifetime
     }
 
     public async ValueTask DisposeAsync() => await _bench.DisposeAsync();
+
+    [Fact]
+    public async Task The_warm_up_request_reaches_its_route() =>
+        Assert.StartsWith("HTTP/1.1 200", await AdminWarmUp.RunAsync(_bench.Server.EndPoint, CancellationToken.None));
 
     [Theory]
     [InlineData("GET", "/api/v1/region", 404)]
