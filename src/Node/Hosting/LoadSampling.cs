@@ -55,7 +55,8 @@ internal sealed class LoadSampling(NodeCore core, NodeSampler sampler, ClusterTe
         if (sample is not null)
         {
             var unserved = _unserved.Sample(
-                looks.Select(loop => loop.Backlog), Backlog?.Totals() ?? default, sample.MonotonicMs);
+                looks.Select(loop => loop.Backlog), Backlog?.Totals() ?? default, sample.Node.CpuShare,
+                sample.MonotonicMs);
             var node = sample.Node with { UnservedShare = Features.Backlogs.IsEnabledAt(level) ? unserved : null };
             Publish(sample with { Node = node }, health);
         }

@@ -19,19 +19,34 @@ public sealed class UnservedSamplerTests
     public void A_backlog_counts_while_it_is_long_and_does_not_drain(int before, int after, double share)
     {
         var sampler = new UnservedSampler();
-        sampler.Sample([new(before, 0)], new(Served, Served * RequestBytes), nowMs: 1000);
+        sampler.Sample([new(before, 0)], new(Served, Served * RequestBytes), cpuShare: 0.5, nowMs: 1000);
 
         ClientBacklog[] loops = [new(after / 2, 0), new(0, after / 2 * RequestBytes)];
 
-        Assert.Equal(share, sampler.Sample(loops, new(2 * Served, 2 * Served * RequestBytes), 2000), precision: 3);
+        var totals = new ClientTotals(2 * Served, 2 * Served * RequestBytes);
+        Assert.Equal(share, sampler.Sample(loops, totals, cpuShare: 0.5, nowMs: 2000), precision: 3);
     }
 
     [Fact]
     public void Counters_that_were_reset_show_no_backlog()
     {
         var sampler = new UnservedSampler();
-        sampler.Sample([], new(Served, Served * RequestBytes), nowMs: 1000);
-        Assert.Equal(0, sampler.Sample([new(500, 0)], new(0, 0), nowMs: 2000));
+        sampler.Sample([], new(Served, Served * RequestBytes), cpuShare: 0.5, nowMs: 1000);
+        Assert.Equal(0, sampler.Sample([new(500, 0)], new(0, 0), cpuShare: 0.5, nowMs: 2000));
+    }
+
+    [Fact]
+    public void A_node_that_stays_busy_after_its_backlog_counts_as_saturated_for_five_samples()
+    {
+        var (sampler, second) = (new UnservedSampler(), 0);
+        bool IsSaturated(int waiting, double cpuShare) => sampler.Sample(
+            [new(waiting, 0)], new(++second * Served, second * Served * RequestBytes), cpuShare, 1000 * second) > 0;
+
+        Assert.False(IsSaturated(waiting: 0, cpuShare: 0.99));
+        Assert.True(IsSaturated(waiting: 500, cpuShare: 1));
+        Assert.Equal(
+            [true, false, true, true, true, false],
+            new[] { 0.95, 0.7, 0.95, 0.95, 0.95, 0.95 }.Select(cpuShare => IsSaturated(waiting: 0, cpuShare)));
     }
 
     [Fact]

@@ -21,11 +21,33 @@ public sealed class UnservedSampler
     /// <summary>After a pause of the process, the node has served next to nothing.</summary>
     private const double ShareMax = 1.5;
 
+    /// <summary>A saturated node serves its requests in large batches, and loses that saving when a shard leaves. Its
+    /// backlog may then drain although the next small delay would renew it. For a few samples, such a node therefore
+    /// still reports a small share while its CPU stays this busy.</summary>
+    private const double StillBusyShare = 0.85;
+    private const int StillBusySamples = 5;
+    private const float StillUnservedShare = 0.05f;
+
+    private int _stillBusySamples;
     private ClientTotals _totals;
     private long _sampledMs;
     private double _waiting;
 
-    public float Sample(IEnumerable<ClientBacklog> loops, ClientTotals totals, long nowMs)
+    public float Sample(IEnumerable<ClientBacklog> loops, ClientTotals totals, double cpuShare, long nowMs)
+    {
+        var share = BacklogShare(loops, totals, nowMs);
+        if (share > 0)
+        {
+            _stillBusySamples = StillBusySamples;
+            return share;
+        }
+        if (_stillBusySamples == 0)
+            return 0;
+        _stillBusySamples--;
+        return cpuShare >= StillBusyShare ? StillUnservedShare : 0;
+    }
+
+    private float BacklogShare(IEnumerable<ClientBacklog> loops, ClientTotals totals, long nowMs)
     {
         var (served, bytes) = (totals.Requests - _totals.Requests, totals.Bytes - _totals.Bytes);
         var (seconds, before) = ((nowMs - _sampledMs) / 1000.0, _waiting);
