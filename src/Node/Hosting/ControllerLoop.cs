@@ -35,6 +35,7 @@ internal sealed class ControllerLoop(
         {
             var looks = await parts.Loops.AskEachAsync(sampling.Look, AskTimeout);
             parts.Quota.NoteSecond();
+            parts.Core.Hosts.First.Log.NoteSecond();
             parts.Core.SlotHistory.Add(clock.WallMs, traffic.TakeRequests());
             if (sampling.Publish(looks) is { } node)
             {

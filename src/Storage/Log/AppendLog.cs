@@ -91,6 +91,13 @@ public sealed class AppendLog : IDisposable
         }
     }
 
+    /// <summary>Ages the cached entries. Any thread calls it once a second.</summary>
+    public void NoteSecond()
+    {
+        lock (_gate)
+            _index.NoteSecond();
+    }
+
     /// <summary>Frees the memory of the cached entries, unless a commit is in progress.</summary>
     public void TryReleaseCache()
     {

@@ -5,12 +5,21 @@ namespace ShardStore.Storage.Log;
 /// restart sees what was seen before.</summary>
 internal sealed class LogIndex(long cacheBytesMax)
 {
+    /// <summary>Followers and the continuous backup read an entry within this time. Payloads that stayed longer would
+    /// make every garbage collection copy them, and then cause full collections.</summary>
+    public const int CachedSecondsMax = 12;
+
     private readonly Dictionary<ulong, LogStream> _streams = [];
     private readonly LogSlotPool _slots = new();
 
     // Oldest first. May name entries that are gone or were replaced; then eviction only corrects the count.
     private readonly Queue<CachedPayload> _cached = new();
     private long _cachedBytes;
+
+    /// <summary>The bytes that have ever been cached: now, at each of the last seconds, and before those.</summary>
+    private long _totalBytes;
+    private readonly Queue<long> _earlierTotalBytes = new();
+    private long _outdatedBytes;
 
     public IEnumerable<LogStream> Streams => _streams.Values;
 
@@ -61,6 +70,14 @@ internal sealed class LogIndex(long cacheBytesMax)
         }
     }
 
+    /// <summary>The next entry evicts the payloads that are too old by now.</summary>
+    public void NoteSecond()
+    {
+        _earlierTotalBytes.Enqueue(_totalBytes);
+        if (_earlierTotalBytes.Count >= CachedSecondsMax)
+            _outdatedBytes = _earlierTotalBytes.Dequeue();
+    }
+
     public void ReleaseCache()
     {
         EvictBeyond(0);
@@ -98,7 +115,8 @@ internal sealed class LogIndex(long cacheBytesMax)
     {
         _cached.Enqueue(new CachedPayload(stream, position, bytes));
         _cachedBytes += bytes;
-        EvictBeyond(cacheBytesMax);
+        _totalBytes += bytes;
+        EvictBeyond(Math.Min(cacheBytesMax, _totalBytes - _outdatedBytes));
     }
 
     private void EvictBeyond(long bytesMax)
