@@ -14,6 +14,8 @@ internal static class BacktestWarmUp
     /// <summary>Origins that share a fit, from the oldest of them.</summary>
     private const int OriginsPerFit = 16;
 
+    private const int OriginsPerPause = 4;
+
     /// <summary>How far back they reach at most. Two days at 5 minutes: what was good last month says little.</summary>
     private const int ReachMax = 576;
 
@@ -37,10 +39,10 @@ internal static class BacktestWarmUp
         for (var member = 0; member < byMember.Length; member++)
         {
             var fitted = WithFits(members[member], inputs, pause);
-            byMember[member] = [.. fitted.Chunk(Origins).SelectMany(ofSeries =>
+            byMember[member] = [.. fitted.Chunk(pause is null ? Origins : OriginsPerPause).SelectMany(batch =>
             {
                 pause?.Invoke();
-                return members[member].ForecastMany(ofSeries, steps);
+                return members[member].ForecastMany(batch, steps);
             })];
             KeepNewest(fitted, series, records, member);
         }
