@@ -102,7 +102,7 @@ internal static class StringSearch
         var at = state.Top;
         if (source.Function is null)
         {
-            state.Push(state.Index(source, matcher.Capture(0)));
+            state.Push(state.Index(source, new TableKey(matcher.Capture(0))));
         }
         else
         {

@@ -98,7 +98,7 @@ public sealed class LuaState
     {
         if (Top == Stack.Length)
             Grow(Top + 1);
-        Stack[Top++] = value;
+        value.StoreIn(ref Stack[Top++]);
     }
 
     /// <summary>Calls a function and returns its first result.</summary>
@@ -166,7 +166,7 @@ public sealed class LuaState
             while (RunClosure((Closure)Stack[at].Reference!, at) == Flow.TailCall)
                 Meter.Charge(StepsPerCall);
         }
-        Frame = _callers[--_depth];
+        _callers[--_depth].StoreIn(ref Frame);
     }
 
     /// <summary>Like <see cref="Call"/>, but an error becomes the only result.</summary>
@@ -232,7 +232,7 @@ public sealed class LuaState
             if (_depth == _callers.Length)
                 Array.Resize(ref _callers, _depth * 2);
         }
-        _callers[_depth++] = Frame;
+        Frame.StoreIn(ref _callers[_depth++]);
     }
 
     private void RunBuiltin(Builtin builtin, int at)
@@ -245,7 +245,7 @@ public sealed class LuaState
             MoveDown(end, at);
             return;
         }
-        Stack[at] = result;
+        result.StoreIn(ref Stack[at]);
         Top = at + 1;
     }
 
@@ -266,8 +266,9 @@ public sealed class LuaState
     private void MoveDown(int from, int to)
     {
         Meter.Charge(Top - from);
-        while (from < Top)
-            Stack[to++] = Stack[from++];
+        var (stack, top) = (Stack, Top);
+        while (from < top)
+            stack[from++].StoreIn(ref stack[to++]);
         Top = to;
     }
 
@@ -296,4 +297,15 @@ internal struct Frame
 
     /// <summary>Is updated only before an operation that can fail or call a function.</summary>
     public int Line;
+
+    /// <inheritdoc cref="LuaValue.StoreIn"/>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public readonly void StoreIn(ref Frame slot)
+    {
+        if (slot.Closure != Closure)
+            slot.Closure = Closure;
+        slot.Base = Base;
+        slot.VarargCount = VarargCount;
+        slot.Line = Line;
+    }
 }

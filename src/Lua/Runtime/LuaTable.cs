@@ -11,7 +11,7 @@ public sealed class LuaTable
     private const int EntryBytes = 44;
 
     /// <summary>Hashing a longer key is charged. A table without a meter has no such keys.</summary>
-    private const int ShortKeyLengthMax = 64;
+    internal const int ShortKeyLengthMax = 64;
 
     private readonly LuaMeter? _meter;
     private readonly long _run;
@@ -78,7 +78,7 @@ public sealed class LuaTable
             Journal?.Add(this, key, this[key]);
             var index = ArrayIndex(key);
             if ((uint)index < (uint)_arrayCount)
-                _array[index] = value;
+                value.StoreIn(ref _array[index]);
             else if (index == _arrayCount && !value.IsNil)
                 Append(value);
             else
@@ -130,6 +130,8 @@ public sealed class LuaTable
 
     /// <summary>Looks up a key outside the array whose hash code is already known.</summary>
     internal LuaValue Get(LuaValue key, int hash) => Find(key, hash) is >= 0 and var at ? _entries[at].Value : default;
+
+    internal LuaValue Get(in TableKey key) => key.Hash is { } hash ? Get(key.Value, hash) : this[key.Value];
 
     /// <summary>Adds elements to the array, even if they are nil, as a table constructor does.</summary>
     internal void SetRange(int first, ReadOnlySpan<LuaValue> values)
@@ -204,7 +206,7 @@ public sealed class LuaTable
         var hash = HashOf(key);
         if (Find(key, hash) is >= 0 and var at)
         {
-            _entries[at].Value = value;
+            value.StoreIn(ref _entries[at].Value);
         }
         else if (!value.IsNil)
         {

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace ShardStore.Lua;
@@ -10,10 +11,13 @@ public readonly struct LuaValue
     private static readonly object s_true = new();
     private static readonly object s_false = new();
 
+    private readonly object? _reference;
+    private readonly double _number;
+
     internal LuaValue(object? reference, double number = 0)
     {
-        Reference = reference;
-        Number = number;
+        _reference = reference;
+        _number = number;
     }
 
     public static LuaValue Nil => default;
@@ -25,7 +29,7 @@ public readonly struct LuaValue
     public static LuaValue Pushed { get; } = new(new object());
 
     /// <summary>Meaningful only if <see cref="IsNumber"/> is true.</summary>
-    public double Number { get; }
+    public double Number => _number;
 
     public bool IsNil => Reference is null;
     public bool IsNumber => Reference == s_number;
@@ -47,7 +51,7 @@ public readonly struct LuaValue
         _ => IsNumber ? "number" : IsBoolean ? "boolean" : "userdata",
     };
 
-    internal object? Reference { get; }
+    internal object? Reference => _reference;
 
     public static implicit operator LuaValue(double number) => new(s_number, number);
 
@@ -70,4 +74,14 @@ public readonly struct LuaValue
 
     /// <summary>Returns a string as it is and a number as text. Returns null for other types.</summary>
     public string? ToText() => IsNumber ? LuaNumber.Format(Number) : String;
+
+    /// <summary>Assigns this value to a slot. In a loop, a slot usually has the same reference already, and writing it
+    /// again would call the garbage collector's write barrier.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal void StoreIn(ref LuaValue slot)
+    {
+        if (slot._reference != _reference)
+            Unsafe.AsRef(in slot._reference) = _reference;
+        Unsafe.AsRef(in slot._number) = _number;
+    }
 }

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace ShardStore.Lua;
 
 /// <summary>The general cases of Lua's operators, with coercions and metamethods (section 2.8 of the manual).</summary>
@@ -6,16 +8,22 @@ internal static class Operators
     private const int MetatableChainMax = 100;
     private const int StepsPerConversion = 40;
 
+    private static readonly TableKey s_index = new("__index");
+
     public static LuaTable? MetatableOf(LuaValue value) =>
         value.String is null ? value.Table?.Metatable : StringLibrary.Metatable;
 
     public static LuaValue Metamethod(LuaValue value, string name) => MetatableOf(value)?[name] ?? LuaValue.Nil;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static bool TryNumber(this LuaState state, LuaValue value, out double number)
     {
         number = value.Number;
-        if (value.String is not { } text)
-            return value.IsNumber;
+        return value.IsNumber || (value.String is { } text && state.TryParse(text, out number));
+    }
+
+    private static bool TryParse(this LuaState state, string text, out double number)
+    {
         state.Meter.Charge(StepsPerConversion + text.Length);
         return LuaNumber.TryParse(text, out number);
     }
@@ -31,17 +39,17 @@ internal static class Operators
         return text;
     }
 
-    public static LuaValue Index(this LuaState state, LuaValue target, LuaValue key, Expression? origin = null)
+    public static LuaValue Index(this LuaState state, LuaValue target, in TableKey key, Expression? origin = null)
     {
         for (var i = 0; i < MetatableChainMax; i++)
         {
-            if (target.Table?[key] is { IsNil: false } value)
+            if (target.Table?.Get(key) is { IsNil: false } value)
                 return value;
-            var handler = Metamethod(target, "__index");
+            var handler = MetatableOf(target)?.Get(s_index) ?? LuaValue.Nil;
             if (handler.IsNil)
                 return target.Table is null ? throw state.TypeError("index", target, origin) : LuaValue.Nil;
             if (handler.Function is not null)
-                return state.Invoke(handler, target, key);
+                return state.Invoke(handler, target, key.Value);
             state.Meter.Charge(10);
             (target, origin) = (handler, null);
         }

@@ -97,13 +97,15 @@ internal sealed class FunctionCall(Expression function, Expression[] arguments, 
 /// <summary>The "target:name" of a call. It yields the function and its first argument.</summary>
 internal sealed class Method(Expression target, string name, int line) : MultipleValues
 {
+    private readonly TableKey _key = new(name);
+
     public override string Description => $"method '{name}'";
 
     public override void PushAll(LuaState state)
     {
         var self = target.Evaluate(state);
         state.Frame.Line = line;
-        state.Push(state.Index(self, name, target));
+        state.Push(state.Index(self, _key, target));
         state.Push(self);
     }
 }

@@ -32,10 +32,10 @@ internal sealed class Local(string name, int slot) : LexicalVariable(name)
 
     /// <summary>Creates a new instance of the variable, so closures from earlier iterations keep their own.</summary>
     public void Declare(LuaState state, LuaValue value) =>
-        Slot(state) = IsCaptured ? new LuaValue(new Cell(value, state.Meter.Journal.Run)) : value;
+        (IsCaptured ? new LuaValue(new Cell(value, state.Meter.Journal.Run)) : value).StoreIn(ref Slot(state));
 
     public void Assign(LuaState state, LuaValue value) =>
-        (IsCaptured ? ref CellIn(state).Value : ref Slot(state)) = value;
+        value.StoreIn(ref IsCaptured ? ref CellIn(state).Value : ref Slot(state));
 
     public override void Assign(LuaState state, LuaValue value, ref int operandsEnd) => Assign(state, value);
 
@@ -70,7 +70,7 @@ internal sealed class Global(string name, int line) : Variable
         if (state.Globals.Get(name, _hash) is { IsNil: false } value)
             return value;
         state.Frame.Line = line;
-        return state.Index(state.Globals, name);
+        return state.Index(state.Globals, new TableKey(name));
     }
 
     public override void Assign(LuaState state, LuaValue value, ref int operandsEnd)
@@ -98,7 +98,7 @@ internal sealed class Indexed(Expression target, Expression key, int line) : Var
                 return value;
         }
         state.Frame.Line = line;
-        return state.Index(container, index, target);
+        return state.Index(container, new TableKey(index), target);
     }
 
     public override void PushOperands(LuaState state)
