@@ -44,9 +44,9 @@ public sealed class UnservedSamplerTests
 
         Assert.False(IsSaturated(waiting: 0, cpuShare: 0.99));
         Assert.True(IsSaturated(waiting: 500, cpuShare: 1));
-        Assert.Equal(
-            [true, false, true, true, true, false],
-            new[] { 0.95, 0.7, 0.95, 0.95, 0.95, 0.95 }.Select(cpuShare => IsSaturated(waiting: 0, cpuShare)));
+        double[] cpuShares = [0.95, 0.7, 0.95, 0.95, 0.95, 0.95];
+        bool[] answers = [.. cpuShares.Select(cpuShare => IsSaturated(waiting: 0, cpuShare))];
+        Assert.Equal([true, false, true, true, true, false], answers);
     }
 
     [Fact]
