@@ -91,7 +91,7 @@ public sealed class AppendLog : IDisposable
         }
     }
 
-    /// <summary>Ages the cached entries. Any thread calls it once a second.</summary>
+    /// <summary>Ages the cached entries. It must be called once a second, from any thread.</summary>
     public void NoteSecond()
     {
         lock (_gate)

@@ -28,6 +28,7 @@ internal static class AdminWarmUp
         }
         catch (Exception failure) when (failure is SocketException or IOException or OperationCanceledException)
         {
+            // The first real request then does the same work, so the failure needs no report and no retry.
             return "";
         }
     }
