@@ -8,6 +8,10 @@ namespace ShardStore.Node.Control.Balancing;
 public sealed class DemandSeries(LoadKeeper loads, int seasonSteps)
 {
     private const double DaySeconds = 86_400;
+
+    /// <summary>A spike can be recognized only after a season, and after so many steps.</summary>
+    private const int UsualStepsMin = 24;
+
     private readonly SortedDictionary<int, Known> _histories = [];
 
     private MeasureKey Measure { get; init; } = new(SeriesKind.Shard, 0, LoadMeasure.Ops);
@@ -44,8 +48,13 @@ public sealed class DemandSeries(LoadKeeper loads, int seasonSteps)
         var history = known.History;
         var step = loads.StepSeconds;
         var fresh = loads.Series(key, step, firstBucket: history.Count == 0 ? long.MinValue : history.LastStep + 1);
+        var spikes = new EndedSpikes(loads, key, fresh);
         for (var i = 0; i < fresh.Values.Length; i++)
-            history.TryAppend((fresh.StartUnixMs / (step * 1000L)) + i, fresh.Values[i]);
+        {
+            var isSpike = history.Count >= Math.Max(seasonSteps, UsualStepsMin)
+                && spikes.Contains(i, history.Values[^1]);
+            history.TryAppend((fresh.StartUnixMs / (step * 1000L)) + i, isSpike ? double.NaN : fresh.Values[i]);
+        }
         return history;
     }
 
