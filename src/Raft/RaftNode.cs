@@ -42,6 +42,7 @@ public sealed class RaftNode
         if (start.CampaignAtOnce && !start.Restarted)
         {
             Campaign(nowMicros);
+            _follower.RepeatsCampaignUntil = start.RepeatsCampaign ? nowMicros + options.ElectionTimeoutMicros : 0;
         }
         else if (start.Restarted && start.Configuration is { Voters.Length: 1, IsJoint: false })
         {

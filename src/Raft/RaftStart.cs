@@ -19,6 +19,10 @@ public sealed record RaftStart
     /// <summary>True for the replica that should lead a group just created: it campaigns at once.</summary>
     public bool CampaignAtOnce { get; init; }
 
+    /// <summary>The other voters may start later, so that campaign is repeated at every heartbeat, for at most an
+    /// election timeout.</summary>
+    public bool RepeatsCampaign { get; init; }
+
     /// <summary>The same number on all replicas of a group, different from group to group: after a leader's silence
     /// the voters then stand one after the other, each in its own part of the timeout, instead of at random, where two
     /// that stand together split the vote and the silence doubles. Null leaves it to chance.</summary>

@@ -4,6 +4,10 @@ namespace ShardStore.Raft;
 internal sealed class Follower(Replica replica, Candidate candidate)
 {
     private readonly RaftLog _log = replica.Log;
+    private long _repeatsAt;
+
+    /// <summary>See <see cref="RaftStart.RepeatsCampaign"/>.</summary>
+    public long RepeatsCampaignUntil { get; set; }
 
     public void OnAppend(in Message message)
     {
@@ -85,6 +89,12 @@ internal sealed class Follower(Replica replica, Candidate candidate)
         replica.Forwarded.EndOlderThan(replica.Now - replica.Options.ElectionTimeoutMicros, replica.ReadResults);
         if (!replica.IsAsleep && replica.Now >= replica.ElectionDeadline)
         {
+            candidate.TryCampaign(force: false);
+        }
+        else if (replica.Now < RepeatsCampaignUntil && replica.Role == RaftRole.PreCandidate
+            && replica.Now >= _repeatsAt)
+        {
+            _repeatsAt = replica.Now + replica.Options.HeartbeatMicros;
             candidate.TryCampaign(force: false);
         }
     }

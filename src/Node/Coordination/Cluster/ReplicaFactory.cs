@@ -42,7 +42,9 @@ public sealed class ReplicaFactory(ReplicaHost host)
             var missing = new StorageCorruptException(identity.Directory, 0, "the content that was promoted");
             var adopted = At(identity, store ?? UnreadableStore.For(missing), checkpoint);
             var isFirst = store is not null && shard.Founders[0] == replica.Value;
-            AddShard(adopted with { Start = adopted.Start with { CampaignAtOnce = isFirst } });
+            // The group is new, so this replica has made no promise to a leader.
+            var start = adopted.Start with { Restarted = false, CampaignAtOnce = isFirst, RepeatsCampaign = true };
+            AddShard(adopted with { Start = start });
         });
     }
 
