@@ -65,7 +65,16 @@ public sealed class NodeSizing
         _horizonSeconds = 60 * snapshot.Policy.Triggers.HorizonMinutes;
     }
 
+    private NodeSizing(NodeSizing all, Resource resource)
+    {
+        (_snapshotOps, _horizonSeconds, _measuredMs) = (all._snapshotOps, all._horizonSeconds, all._measuredMs);
+        (_stepOps, _models) = (all._stepOps, Array.FindAll(all._models, model => model.Resource == resource));
+    }
+
     private Step Present => new(0, new double[_models.Length]);
+
+    /// <summary>A sizing that ignores the other resources.</summary>
+    public NodeSizing Only(Resource resource) => new(this, resource);
 
     public double NodesFor(double ops, PeakUse? peak) => Need(ops, peak, Present).Nodes;
 

@@ -39,6 +39,22 @@ public sealed record NodeDemand(QuantileForecast Forecast, double Now, double Re
     /// <summary>The fraction of its limit that a node uses without any shard. The loads leave that out.</summary>
     public ImmutableDictionary<Resource, double> Overheads { get; init; } = [];
 
+    /// <summary>The highest load that was measured recently, or that is forecast with a chance of a tenth.</summary>
+    public double Peak() =>
+        Enumerable.Range(1, Forecast.Steps).Select(step => Forecast.At(step, 0.9)).Append(Now).Append(RecentPeak).Max();
+
+    /// <summary>The same, but the forecast needs the CPU of at least so many nodes in every step.</summary>
+    public NodeDemand WithCpuFloor(double nodes) => this with
+    {
+        Forecast = Forecast with { Values = Array.ConvertAll(Forecast.Values, value => Math.Max(value, nodes)) },
+        Resources =
+        [
+            .. Enumerable.Range(0, Forecast.Steps + 1)
+                .Select(step => step > 0 && Forecast.At(step, 0.5) < nodes ? Resource.Cpu : ResourceAt(step)),
+        ],
+        CertainMax = Math.Max(CertainMax, nodes),
+    };
+
     internal Resource ResourceAt(int step) => Resources.IsEmpty ? Resource.Cpu : Resources[step];
 }
 

@@ -38,8 +38,7 @@ internal static class ChangeStreamRestore
             {
                 await client.PutAsync(
                     $"changes/{stream.Name}", RequestOf(stream), AdminJson.Default.ChangeStreamRequest, stop);
-                progress.Say($"the change stream {stream.Name} continues after a resync entry; stop it with "
-                    + $"'ctl changes delete {stream.Name}' if it has no consumer");
+                progress.Say(Notice(stream));
             }
             catch (AdminProblemException problem)
             {
@@ -48,6 +47,9 @@ internal static class ChangeStreamRestore
         }
         return problems;
     }
+
+    public static string Notice(ChangeDefinition stream) => $"the change stream {stream.Name} continues after a "
+        + $"resync entry; stop it with 'ctl changes delete {stream.Name}' if it has no consumer";
 
     private static ChangeStreamRequest RequestOf(ChangeDefinition stream) => new()
     {

@@ -67,11 +67,16 @@ internal sealed class MetadataRestore
 
     /// <summary>Runs last, because the users may replace the login that the restore itself uses. Returns how many were
     /// restored.</summary>
-    public async Task<int> FinishAsync(CancellationToken stop)
+    /// <param name="hasStreams">The change streams have come with the keys.</param>
+    /// <param name="stop">Interrupts it.</param>
+    public async Task<int> FinishAsync(bool hasStreams, CancellationToken stop)
     {
         // A stream counts toward maxmemory until it has its definition, so this precedes the settings.
-        if (_options.Match is null && _metadata?.ChangeStreams is { } streams)
+        var streams = (_options.Match is null ? _metadata?.ChangeStreams : null) ?? [];
+        if (!hasStreams)
             _streamProblems = await ChangeStreamRestore.RunAsync(_options.Admin, streams, _progress, stop);
+        foreach (var stream in hasStreams ? streams : [])
+            _progress.Say(ChangeStreamRestore.Notice(stream));
         await RestoreSettingsAsync(stop);
         if (_options.Verify)
             await VerifyAsync(stop);

@@ -22,6 +22,10 @@ internal sealed record RestorePosition(string IntoClusterId, long AtMs, int Shar
     /// <summary>The <see cref="KeyExclusions.Digest"/>. Earlier releases reject a record that has one.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Exclusions { get; init; }
+
+    /// <summary>Is set while the nodes load the backup themselves.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? NodeRestoreId { get; init; }
 }
 
 /// <summary>Records how far a restore has come, in a file in its temporary directory, for `--resume`.</summary>

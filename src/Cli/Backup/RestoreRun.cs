@@ -1,13 +1,15 @@
 using System.Text;
+using ShardStore.Cli.Backup.Continuous;
 using ShardStore.Cli.Loading;
 using ShardStore.Engine;
 using ShardStore.Node.Control.Archive;
+using ShardStore.Node.Interfaces.Admin.Contracts;
 
 namespace ShardStore.Cli.Backup;
 
 /// <summary>Writes the keys of a backup into a cluster, which may have any other number of nodes and shards. The backup
-/// and the cluster are checked before the first byte is written. Then a few shards at a time are unpacked, written and
-/// read back.</summary>
+/// and the cluster are checked before the first byte is written. Unless the nodes can load the backup themselves
+/// (<see cref="NodeRestore"/>), a few shards at a time are then unpacked, written and read back.</summary>
 internal sealed class RestoreRun(RestoreOptions options, WorkProgress progress)
 {
     private readonly RestoreTally _tally = new();
@@ -32,11 +34,57 @@ internal sealed class RestoreRun(RestoreOptions options, WorkProgress progress)
         var intoCluster = await BackupRun.ClusterIdAsync(options.Admin, stop);
         if (resumed is not null && resumed.IntoClusterId != intoCluster)
             throw new BackupException($"--resume: the unfinished restore was into another cluster than {intoCluster}");
+        // The cluster rejects requests until its nodes have finished.
+        var loaded = resumed?.NodeRestoreId is { } id
+            ? await new NodeRestore(options, id, progress).ResumeAsync(stop) : null;
         await using var first = await RestoreTarget.ConnectAsync(options.Admin, options.Tls, progress, stop);
         await using var target = new TargetDatabases(first);
-        var isEmpty = resumed is null && options.Match is null && await CheckEmptyAsync(target, stop);
+        // An attempt of the nodes writes either all keys or none.
+        var isFresh = resumed is null || (resumed.NodeRestoreId is not null && loaded is null);
+        var isEmpty = options.Match is null && (isFresh ? await CheckEmptyAsync(target, stop)
+            : loaded is not null && !await target.HoldKeysAsync(stop));
         first.IsInUse = !isEmpty && (options.Merge || options.Match is not null);
         await metadata.CheckAsync(stop);
+        var start = resumed ?? _journal.Begin(intoCluster, source.Time.ToUnixTimeMilliseconds());
+        if (isEmpty || options.Verify)
+            loaded = isEmpty ? await TryLoadAsync(source, target, start, stop) : null;
+        if (loaded is not null)
+        {
+            _tally.Add(loaded);
+            await metadata.BeginAsync(first, stop);
+        }
+        var shards = loaded is not null ? ((RepositorySource)source).ShardCount
+            : await SendAsync(source, target, metadata, (start with { NodeRestoreId = null }, isEmpty), stop);
+        var users = options.IsDryRun ? 0 : await metadata.FinishAsync(hasStreams: loaded is not null, stop);
+        metadata.RequireAll();
+        if (!options.IsDryRun)
+            _journal.Delete();
+        return ReportOf(source, shards, intoCluster, metadata, users);
+    }
+
+    /// <summary>Returns null unless the nodes have loaded the backup. They would not keep to a memory limit.</summary>
+    private async Task<RestoredView?> TryLoadAsync(
+        IRestoreSource source, TargetDatabases target, RestorePosition start, CancellationToken stop)
+    {
+        if (source is not RepositorySource || !NodeRestore.Suits(options)
+            || await new TargetProbe(target.First, stop).FindMemoryLimitAsync() is not null)
+            return null;
+        var id = Guid.NewGuid().ToString("N");
+        _journal.Save(start with { NodeRestoreId = id });
+        var loaded = await new NodeRestore(options, id, progress).RunAsync(source, stop);
+        if (loaded is not null)
+            return loaded;
+        _journal.Delete();
+        // A client may have written a key since the first check.
+        await CheckEmptyAsync(target, stop);
+        return null;
+    }
+
+    /// <summary>Returns the number of shards.</summary>
+    private async Task<int> SendAsync(
+        IRestoreSource source, TargetDatabases target, MetadataRestore metadata,
+        (RestorePosition Start, bool IsEmpty) from, CancellationToken stop)
+    {
         using var work = new WorkDirectory(_journal.Prefix);
         var shards = await source.PrepareAsync(work.Path, stop);
         var groups = ShardGroup.Divide(shards, options.Jobs, RoomIn(work));
@@ -46,23 +94,18 @@ internal sealed class RestoreRun(RestoreOptions options, WorkProgress progress)
             _databases = await check.RunAsync(groups);
             _excluded = check.Excluded;
             if (!options.IsDryRun)
-                await metadata.BeginAsync(first, stop);
-            if (isEmpty && !options.IsDryRun)
-                await new ShardPreparation(options.Admin, progress).RunAsync(check.Bytes, first, stop);
-            var start = resumed ?? _journal.Begin(intoCluster, source.Time.ToUnixTimeMilliseconds());
+                await metadata.BeginAsync(target.First, stop);
+            if (from.IsEmpty && !options.IsDryRun)
+                await new ShardPreparation(options.Admin, progress).RunAsync(check.Bytes, target.First, stop);
             progress.Begin("restoring", shards.Sum(shard => shard.Bytes));
             foreach (var group in groups)
-                await WriteAsync(source, group, target, start, stop);
+                await WriteAsync(source, group, target, from.Start, stop);
+            return shards.Count;
         }
         finally
         {
             groups.ForEach(group => group.Dispose());
         }
-        var users = options.IsDryRun ? 0 : await metadata.FinishAsync(stop);
-        metadata.RequireAll();
-        if (!options.IsDryRun)
-            _journal.Delete();
-        return ReportOf(source, shards.Count, intoCluster, metadata, users);
     }
 
     /// <summary>Half of the free disk space, and no more than the memory can index.</summary>

@@ -1,3 +1,5 @@
+using ShardStore.Node.Interfaces.Admin.Contracts;
+
 namespace ShardStore.Cli.Backup;
 
 /// <summary>Counts of a restore. Safe from any thread.</summary>
@@ -21,6 +23,15 @@ internal sealed class RestoreTally
         Interlocked.Add(ref _written, keys);
         Interlocked.Add(ref _userBytes, bytes);
     }
+
+    /// <summary>The nodes have counted the keys in their stores.</summary>
+    public void Add(RestoredView restored) => Add(new RestoreTally
+    {
+        _written = restored.Keys,
+        _expired = restored.ExpiredKeys,
+        _readBack = restored.Keys,
+        _userBytes = restored.Bytes,
+    });
 
     public void Add(RestoreTally other)
     {

@@ -43,10 +43,7 @@ internal sealed class TargetProbe(RestoreTarget cluster, CancellationToken stop)
     /// <param name="measure">Returns the size of the keys and values. It is called only if there is a limit.</param>
     public async Task RequireRoomAsync(Func<long> measure)
     {
-        var report = (await AskIfPermittedAsync("INFO", "memory"))?.Text.Split("\r\n") ?? [];
-        var limit = report.Select(line => line.Split(':')).FirstOrDefault(field => field[0] == "maxmemory");
-        if (!report.Contains("maxmemory_policy:noeviction") || !long.TryParse(limit?[1], out var bytesMax)
-            || bytesMax == 0)
+        if (await FindMemoryLimitAsync() is not { } bytesMax)
             return;
         var replicas = TargetShards.Parse(await cluster.ExecuteAnywhereAsync(["CLUSTER", "SLOTS"], stop)).Replicas;
         if (measure() * replicas / cluster.NodeCount is var bytes && bytes > bytesMax)
@@ -54,6 +51,15 @@ internal sealed class TargetProbe(RestoreTarget cluster, CancellationToken stop)
             throw new BackupException($"the data needs at least {Quantity.Bytes(bytes)} on each node, but maxmemory is "
                 + $"{Quantity.Bytes(bytesMax)}; raise it, or add nodes");
         }
+    }
+
+    /// <summary>Returns maxmemory if the nodes reject writes beyond it.</summary>
+    public async Task<long?> FindMemoryLimitAsync()
+    {
+        var report = (await AskIfPermittedAsync("INFO", "memory"))?.Text.Split("\r\n") ?? [];
+        var limit = report.Select(line => line.Split(':')).FirstOrDefault(field => field[0] == "maxmemory");
+        return report.Contains("maxmemory_policy:noeviction") && long.TryParse(limit?[1], out var bytesMax)
+            && bytesMax > 0 ? bytesMax : null;
     }
 
     /// <summary>Returns null if the user lacks the permission, which the writes themselves do not need.</summary>

@@ -163,6 +163,7 @@ internal static class StandbyCommand
         "resuming" => "This cluster serves again once its repository has recorded that.",
         "fenced" => "A standby has been promoted in place of this cluster. Follow it with `ctl standby reseed`.",
         "seeding" => $"This cluster is a standby of {view.Location}, and is loading its shards.",
+        "restoring" => $"This cluster rejects requests while it is restored from {view.Location}.",
         "promoting" => $"This cluster is being promoted from {view.Location}.",
         _ => $"This cluster is a standby of {view.Location}, and is {Quantity.Seconds(view.LagSeconds ?? 0)} behind.",
     };
@@ -171,12 +172,14 @@ internal static class StandbyCommand
     {
         var view = Parse(client, json);
         screen.Say(Describe(view));
-        if (view.ReplicasWanted is { } wanted)
+        if (view is { ReplicasWanted: { } wanted, RestoreId: null })
         {
             screen.Say($"Archived: {TimeOf(view.ArchivedUnixMs)}");
             screen.Say($"Replayed: {TimeOf(view.ReplayedUnixMs)}");
             screen.Say($"Verified: {TimeOf(view.VerifiedUnixMs)}");
             screen.Say($"Replicas: {view.ReplicasLoaded} of {wanted} are loaded");
+            if (view.CoresNeeded is { } needed)
+                screen.Say($"Capacity: the primary's forecast peak needs {needed:0.0} of {view.Cores:0.0} cores");
             if (view.IsLossless == true)
                 screen.Say("The primary has been demoted, so a promotion loses no writes.");
         }

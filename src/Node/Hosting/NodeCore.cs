@@ -88,7 +88,7 @@ public sealed class NodeCore
         _scrubs = new ScrubRounds(first, [.. Loops.Select(loop => loop.Scrub.Scrubber)]);
         if (founding.Controller is { } controller)
             (Balancing, Scaling) = controller.NewJobs(Metadata);
-        Backup = new ContinuousBackup(Hosts, Metadata, founding.Backup, founding.Self.DiskId);
+        Backup = new ContinuousBackup(Hosts, Metadata, BackupSeamsOf(founding), founding.Self.DiskId);
         Roles = new ClusterRoles(Hosts, Metadata, Backup, founding.Backup, StandbySeamsOf(founding));
         // The map of a standby leads to an empty shard, which a promotion deletes with anything written to it.
         Hosts.Gate.Opening += Routing.PublishIfStale;
@@ -185,8 +185,14 @@ public sealed class NodeCore
             ContinueStandby = Roles.Follower.ContinuePurge,
         }.Serve();
 
+    private static BackupSeams BackupSeamsOf(NodeFounding founding) => founding.Controller is { } controller
+        ? founding.Backup with { NewLoadArchiver = () => new LoadArchiver(controller.Balancer, controller.Loads) }
+        : founding.Backup;
+
     private StandbySeams StandbySeamsOf(NodeFounding founding) => founding.Standby with
     {
+        Loads = founding.Controller?.Loads,
+        Policy = () => founding.Controller?.Balancer.Latest?.Snapshot.Policy,
         IsDown = IsDown,
         ShardsOf = host => Loops[host.Options.Loop].Requests.Shards,
     };

@@ -77,6 +77,10 @@ internal sealed class ApiWalkthrough(TestCluster cluster, ApiRecorder api)
         api.Declare(Post, "standby/demote", body: null, new StandbyView("demoting", cluster.WallMs));
         api.Declare(Post, "standby/promote", new PromotionRequest(), standby with { Role = "promoting" });
         api.Declare(Post, "standby/reseed", new ReseedRequest(standby.Location), standby);
+        var restore = new RestoreRequest("7", standby.Location, "24014ffedfaabae9", cluster.WallMs - 600_000);
+        var restoring = new StandbyView("restoring", cluster.WallMs) { RestoreId = restore.Id };
+        api.Declare(Post, "restores", restore, restoring);
+        api.Declare(Delete, "restores/7", body: null, restoring with { Role = "primary", Refusal = "it was canceled" });
     }
 
     private async Task ScalingAsync()

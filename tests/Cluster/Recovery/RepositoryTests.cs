@@ -56,7 +56,7 @@ public sealed class RepositoryTests(FlushedCluster clusters) : IClassFixture<Flu
         using var target = await clusters.Target.ConnectStandaloneAsync();
         (await RestoreAsync(clusters.Target, "--resume")).AssertRefused(1, "no record of an unfinished restore");
         target.Call("ACL SETUSER default -append");
-        (await RestoreAsync(clusters.Target)).AssertRefused(1, "NOPERM");
+        (await RestoreAsync(clusters.Target, "--verify")).AssertRefused(1, "NOPERM");
         target.Call("ACL SETUSER default +append");
 
         (await RestoreAsync(clusters.Target, "--resume", "--verify", "--with-users", "--with-settings")).Checked();
@@ -93,7 +93,9 @@ public sealed class RepositoryTests(FlushedCluster clusters) : IClassFixture<Flu
     [Fact]
     public async Task Every_missing_truncated_altered_or_exchanged_object_is_reported_by_name()
     {
-        var files = Directory.GetFiles(Before.Path, "*", SearchOption.AllDirectories);
+        // Only a standby reads the load history.
+        var files = Directory.GetFiles(Before.Path, "*", SearchOption.AllDirectories)
+            .Except(Directory.GetFiles(Path.Combine(Before.Path, Repository.Load))).ToArray();
         Assert.Equal((7, 1), ((await VerifyAsync(Before)).Keys, (await VerifyAsync(Before with { AtMs = null })).Keys));
         foreach (var file in files)
         {

@@ -11,6 +11,8 @@ public sealed class StandbyClusterTests : IDisposable
 {
     private const string Library = "\"#!lua name=a\\nredis.register_function('seven', function() return 7 end)\"";
 
+    private const int HistorySteps = 600;
+
     private static readonly ClusterShape s_shape =
         new() { Nodes = 1, Replicas = 1, Shards = 2, Loops = 1, HasStandalonePorts = true };
 
@@ -38,6 +40,7 @@ public sealed class StandbyClusterTests : IDisposable
         string[] settings = ["--standby-of", First, "--standby-key-file", Key, "--backup-to", Second];
         await using var two = await LiveCluster.BeginAsync(s_shape with { Nodes = 2, Replicas = 2, More = settings });
         await using var bank = new BankLoad([one.StandalonePorts[0], .. two.StandalonePorts]);
+        await ImportHistoryAsync(one);
         await ConfigureAsync(one);
         await api.ReshardAsync(new("split", [1]), TimeSpan.FromMinutes(3));
         await AwaitStatusAsync(two, "6 of 6 are loaded");
@@ -49,6 +52,9 @@ public sealed class StandbyClusterTests : IDisposable
         await SwitchOverAsync(one, two);
 
         await AssertConfiguredAsync(two);
+        var history = Path.Combine(_folder, "promoted.csv");
+        await Ctl.RunAsync(two.AdminPorts[0], "series", "export", "--out", history);
+        Assert.InRange((await File.ReadAllLinesAsync(history)).Length, HistorySteps, 2 * HistorySteps);
         await AwaitStatusAsync(one, "has been promoted in place of this cluster");
         (await CtlAsync(one, "demote", "--undo")).AssertRefused(1, "cannot be undone");
         await one.RestartAsync(0);
@@ -97,12 +103,23 @@ public sealed class StandbyClusterTests : IDisposable
         Assert.StartsWith("[\"slave\"", client.Call("ROLE"), StringComparison.Ordinal);
     }
 
+    private static async Task ImportHistoryAsync(LiveCluster cluster)
+    {
+        var path = Path.Combine(cluster.Folder, "history.csv");
+        var now = DateTimeOffset.UtcNow.ToUnixTimeSeconds() / 300;
+        var rows = Enumerable.Range(-HistorySteps, HistorySteps).Select(step => $"{300 * (now + step)},50");
+        await File.WriteAllLinesAsync(path, ["timestamp,total", .. rows]);
+        await Ctl.RunAsync(cluster.AdminPorts[0], "series", "import", path);
+    }
+
     private static async Task ConfigureAsync(LiveCluster cluster)
     {
         await Ctl.RunAsync(cluster.AdminPorts[0], "changes", "create", "orders", "--match", "order:*");
         var policy = Path.Combine(cluster.Folder, "policy.json");
-        await File.WriteAllTextAsync(
-            policy, """{"format":1,"mode":"off","tenants":[{"name":"shop","users":["web"],"databases":[1]}]}""");
+        await File.WriteAllTextAsync(policy, """
+            {"format":1,"mode":"off","tenants":[{"name":"shop","users":["web"],"databases":[1]}],
+             "profiles":[{"shards":[1],"windows":[{"name":"lunch","start":"12:00","end":"13:00","factor":2}]}]}
+            """);
         await Ctl.RunAsync(cluster.AdminPorts[0], "policy", "set", policy);
         using var client = await cluster.ConnectStandaloneAsync();
         Assert.DoesNotContain(client.Pipeline(
@@ -118,7 +135,7 @@ public sealed class StandbyClusterTests : IDisposable
         Assert.Contains($"{200 << 20}", client.Call("CONFIG GET maxmemory"), StringComparison.Ordinal);
         Assert.Contains("1-1", client.Call("XPENDING jobs workers"), StringComparison.Ordinal);
         Assert.InRange(int.Parse(client.Call("TTL order:0")[1..], null), 3_000, 3_600);
-        Assert.Contains("shop", await Ctl.RunAsync(cluster.AdminPorts[0], "policy", "get"), StringComparison.Ordinal);
+        Assert.Matches("(?s)^(?=.*shop)(?=.*lunch)", await Ctl.RunAsync(cluster.AdminPorts[0], "policy", "get"));
         var key = $"order:{cluster.Count}";
         Assert.Equal("+OK", client.Call($"SET {key} 1"));
         await Waiting.UntilAsync(

@@ -23,12 +23,15 @@ internal sealed class Site
     /// <param name="name">The id of the cluster, and the location of its backup.</param>
     /// <param name="buckets">The object stores by their locations.</param>
     /// <param name="standbyOf">The location that the cluster follows from its start.</param>
-    public Site(SimulatedWorld world, string name, Dictionary<string, SimulatedBucket> buckets, string? standbyOf)
+    /// <param name="cluster">One that has not started. By default, its shape is drawn.</param>
+    public Site(
+        SimulatedWorld world, string name, Dictionary<string, SimulatedBucket> buckets, string? standbyOf,
+        SimulatedCluster? cluster = null)
     {
         (_world, Name, Bucket) = (world, name, buckets[name] = new SimulatedBucket(world));
         var nodes = standbyOf is null ? world.Random.Next(3, 5) : world.Random.Next(1, 5);
         var shape = ClusterShape.Draw(world.Random) with { Nodes = nodes, Replicas = world.Chance(0.7) ? 3 : 1 };
-        Client = new ReceiptClient(Cluster = new SimulatedCluster(world, shape)) { Prefix = name };
+        Client = new ReceiptClient(Cluster = cluster ?? new SimulatedCluster(world, shape)) { Prefix = name };
         foreach (var node in Cluster.Nodes)
         {
             node.Equipment.Add(founding => founding with
@@ -37,6 +40,7 @@ internal sealed class Site
                 Backup = new BackupSeams
                 {
                     RoundMs = RoundMs,
+                    ReplayThreads = 0,
                     Open = at => buckets[at.Location].Open(node, () => IsCutOff),
                 },
                 Standby = new StandbySeams { Source = standbyOf is null ? null : new(standbyOf, 0, null, 0) },
@@ -65,6 +69,16 @@ internal sealed class Site
     /// <summary>Null unless it is a standby whose controller has reported.</summary>
     public StandbyProgress? Progress => Role is { IsStandby: true, Standby: { } standby }
         ? Cluster.Alive.Select(node => node.Core!.Roles.ProgressOf(standby)).MaxBy(each => each?.ReplayedMs) : null;
+
+    /// <summary>That of its own repository.</summary>
+    public ArchiveCatalog Catalog
+    {
+        get
+        {
+            using var repository = Bucket.Open(node: null);
+            return repository.LoadAsync(default).GetAwaiter().GetResult().Catalog;
+        }
+    }
 
     /// <summary>The leader of each shard.</summary>
     public IEnumerable<ReplicaGroup> Leaders => Cluster.Alive.SelectMany(node => node.Core!.Hosts.Groups)

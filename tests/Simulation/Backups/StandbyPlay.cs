@@ -52,6 +52,8 @@ internal sealed class StandbyPlay
 
     public void Run(long micros) => _world.Events.RunUntil(_world.NowMicros + micros);
 
+    public Site AddCluster(string name) => new(_world, name, _buckets, standbyOf: null);
+
     public Site AddStandby(string name, bool withFaults = true, bool awaitsSeed = true)
     {
         var site = new Site(_world, name, _buckets, Primary.Name);
@@ -120,6 +122,41 @@ internal sealed class StandbyPlay
             node => node.Core!.Backup.Progress?.Windows is [.., var last] && last.ToUnixMs > promotedMs));
         Require(Primary.Role.Role == ClusterRole.Primary, "a drill has changed the role of the primary");
     }
+
+    /// <summary>The nodes of a new cluster load an earlier time, while they crash and a client may race the restore.
+    /// Either the cluster has that time, or it is unchanged. Its own backup continues.</summary>
+    public void Restore()
+    {
+        var target = AddCluster("c");
+        target.StartBackup(retentionMs: 3_600_000);
+        Primary.StartBackup(retentionMs: 3_600_000);
+        var window = Primary.Catalog.Windows()[^1];
+        var timeMs = _world.Random.NextInt64(window.FromUnixMs, window.ToUnixMs + 1);
+        var (repository, attempt) = (Primary.Bucket.Copy(), 0);
+        target.StartCrashes();
+        _world.Events.After(_world.Random.Next(_world.Chance(0.5) ? 60_000 : 1), () => target.Client.Start(20_000));
+        do
+        {
+            var restore = new RestoreRecord($"{++attempt}", Databases: 1);
+            target.Operate("restore", RestoreRequest(timeMs, restore), () =>
+                target.Role is { Role: ClusterRole.Primary, Standby.Restore.Id: var id } && id == restore.Id);
+        }
+        while (target.Role.Standby!.Refusal is not (null or "this cluster contains keys"));
+        if (target.Role.Standby.Refusal is null)
+            CheckEqualsRestore(target, repository);
+        _world.Counters.Count($"standby: restores {(target.Role.Standby.Refusal is null ? "completed" : "refused")}");
+        target.Client.Start(pauseMicrosMax: 150_000);
+        var (keys, restMs) = (KeysAtRest(target), SimulatedClock.TrueMs(_world));
+        var lost = target.Client.Receipts.Find(each => IsAcknowledged(each) && !keys.IsSupersetOf(each.Keys));
+        Require(lost is null, $"the restore has deleted {lost}");
+        target.Await("continue its backup", () => target.Catalog.Contains(restMs));
+        Require(keys.SetEquals(KeysOf(RestoreChecker.Restore(target.Bucket, restMs))), "the new backup differs");
+    }
+
+    public Func<NodeCore, MetaCommand?> RestoreRequest(long timeMs, RestoreRecord restore) => core =>
+        RoleRequests.Restore(
+            core.Meta.View(core.Routing.Map), new(Primary.Name, 0, null, core.Hosts.First.Clock.WallMs),
+            Primary.Catalog, timeMs, restore);
 
     public void Demote(Site site)
     {
@@ -193,7 +230,7 @@ internal sealed class StandbyPlay
     private HashSet<string> KeysAtRest(Site site)
     {
         site.Await("accept a write", () => site.Client.Receipts.Any(
-            receipt => receipt.AcknowledgedMs > site.Role.Standby?.Promotion?.TimeMs));
+            receipt => receipt.AcknowledgedMs > (site.Role.Standby?.Promotion?.TimeMs ?? 0)));
         site.Client.Stop();
         Run(4_000_000);
         site.ComeToRest();

@@ -20,11 +20,11 @@ namespace ShardStore.Simulation.Jobs;
 /// nodes that are lost for good.</summary>
 internal sealed class JobPlan
 {
+    public const int StepSeconds = 2;
+
     /// <summary>A node that joins gets a new number, so a run needs more numbers than machines.</summary>
     private const int NodeNumbers = 12;
     private const long QuietMicros = 1_500_000;
-    private const int StepSeconds = 2;
-    private const int SeasonSteps = 1_000;
 
     private static readonly ScaleTiming s_timing =
         new() { PauseMs = 100, BackoffMsMin = 200, BackoffMsMax = 1_000, KeepMs = 1_500, JoinWaitMs = 1_000 };
@@ -76,6 +76,11 @@ internal sealed class JobPlan
     /// <summary>Whether the operator has chosen the number of shards, so that the balancer splits none.</summary>
     public bool KeepsShards { get; init; }
 
+    public int SeasonSteps { get; init; } = 1_000;
+
+    /// <summary>The load of each shard. If it is set, it replaces <see cref="Cores"/>.</summary>
+    public Func<ShardEntry, double>? ShardCores { get; init; }
+
     /// <summary>The load of the whole cluster.</summary>
     public double Cores { get; set; } = s_loads[0];
 
@@ -107,6 +112,8 @@ internal sealed class JobPlan
 
     public static ClusterShape ShapeOf(ClusterShape drawn) =>
         drawn with { Nodes = NodeNumbers, Joining = NodeNumbers - drawn.Nodes, Shards = 4, IsElastic = true };
+
+    public ControllerSeams SeamsOf(SimulatedNode node) => _controllers[node.Number];
 
     /// <summary>The load changes from now on.</summary>
     public void Start(bool withFaults, bool lacksInitialNode)
@@ -229,7 +236,7 @@ internal sealed class JobPlan
             var looks = new LoopLook[node.Core!.Loops.Length];
             node.OnEachLoop(loop =>
             {
-                load.Serve(loop, node.Core.Routing.Map, CoresOf);
+                load.Serve(loop, node.Core.Routing.Map, ShardCores ?? CoresOf);
                 looks[loop.Host.Options.Loop] = sampling.Look(loop);
                 if (_hasEnded || Array.Exists(looks, look => look is null))
                     return;

@@ -20,6 +20,13 @@ internal sealed class SimulatedLoad(SampleClock clock) : INodeReadings
     private readonly Dictionary<int, long> _servedUntilMicros = [];
     private double _cpuMicros;
 
+    /// <summary>The requests per second that take so much CPU on all three replicas.</summary>
+    public static double RequestsFor(double cores) => 1e6 * cores / ClusterMicros;
+
+    /// <summary>One replica's part of the CPU that all three need.</summary>
+    public static double ShareOf(bool isLeader) =>
+        (isLeader ? RequestMicros : WriteShare * FollowedWriteMicros) / ClusterMicros;
+
     public NodeReading Read() => new(
         clock.MonotonicMicros, (long)(_cpuMicros + (IdleCores * clock.MonotonicMicros)), MemoryBytes: 0);
 

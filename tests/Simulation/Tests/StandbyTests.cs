@@ -1,7 +1,9 @@
+using ShardStore.Balancer;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Archive;
 using ShardStore.Node.Control.Standby;
+using ShardStore.Node.Shards.Replication;
 using ShardStore.Simulation.Backups;
 using ShardStore.Simulation.Nodes;
 using ShardStore.Simulation.World;
@@ -17,17 +19,18 @@ public sealed class StandbyTests
     [Fact]
     public void A_promotion_keeps_its_guarantees_through_crashes_splits_and_merges()
     {
-        var (failures, totals) = (new List<string>(), new RunCounters());
-        foreach (var world in Enumerable.Range(1, LongTests.Sample(quick: 3, full: 200)).Select(NewWorld))
-        {
-            if (Record.Exception(() => Play(world)) is { } failure)
-                failures.Add($"seed {world.Seed}: {failure}\n{string.Join('\n', world.LastLines.TakeLast(20))}");
-            totals.Add(world.Counters);
-        }
-        Assert.True(failures.Count == 0, string.Join("\n\n", failures));
-        Assert.True(totals["standby: acknowledged writes found"] > 0 && totals["standby: keys compared"] > 0);
+        var totals = PlaySeeds(LongTests.Sample(quick: 3, full: 200), Play);
 
-        static SimulatedWorld NewWorld(int seed) => new(seed);
+        Assert.True(totals["standby: acknowledged writes found"] > 0 && totals["standby: keys compared"] > 0);
+    }
+
+    [Fact]
+    public void A_restore_by_the_nodes_is_complete_or_changes_nothing_although_they_crash()
+    {
+        var totals = PlaySeeds(LongTests.Sample(quick: 2, full: 30), world => new StandbyPlay(world).Restore());
+
+        Assert.True(totals["standby: restores completed"] > 0);
+        Assert.True(LongTests.Unasked is not null || totals["standby: restores refused"] > 0);
     }
 
     [Fact]
@@ -144,6 +147,66 @@ public sealed class StandbyTests
         play.Standby.IsCutOff = false;
 
         play.SwitchOverAndBack();
+    }
+
+    [Fact]
+    public void The_children_of_a_split_are_filled_before_their_parent_is_sealed()
+    {
+        var play = new StandbyPlay(_world, withFaults: false);
+        var (primary, standby) = (play.Primary, play.Standby);
+        var parent = standby.Role.Standby!.Shards[0];
+        var follower = standby.Cluster.Node(parent.Nodes[0]);
+        // The primary's copy waits for a node that is down.
+        var holder = primary.Leaders.First(group => (int)group.Id == parent.Source.Id).Raft.Configuration.Voters[^1];
+        var down = primary.Cluster.Node(ReplicaHost.NodeOf(holder));
+        primary.Operate(
+            "split", _ => new StartReshard(ReshardKind.Split, [parent.Source.Id], [1_000], "test") { IsForced = true },
+            () => primary.Cluster.Alive.Any(node => node.Core!.Meta.State.Reshards.Active is not null));
+        down.Pause(3_000_000);
+
+        standby.Await("fill the children", () => standby.Role.Standby!.Upcoming is [var child, _]
+            && follower.Stores!.Exists(ReplicaIdentity.SeedDirectoryOf(child.Id)));
+
+        var ids = standby.Role.Standby!.Upcoming.Select(child => child.Id).ToArray();
+        standby.Await(
+            "use them", () => standby.Role.Standby!.Shards.Take(2).Select(each => each.Id).SequenceEqual(ids));
+        var placedMs = SimulatedClock.TrueMs(_world);
+        standby.Await("pass their content hashes", () => standby.Progress is { } progress
+            && (progress.Problem is null ? progress.ReplayedMs > placedMs : throw new IOException(progress.Problem)));
+        play.Drill();
+    }
+
+    [Fact]
+    public void A_restore_that_the_nodes_cannot_read_is_abandoned_and_can_be_repeated()
+    {
+        var play = new StandbyPlay(_world, withFaults: false);
+        var (target, timeMs) = (play.AddCluster("c"), play.Primary.Catalog.NewestMs());
+        target.IsCutOff = true;
+        target.Operate("fail", play.RestoreRequest(timeMs, new("1", 1)), () => target.Role.Standby?.Refusal != null);
+        target.Await("serve again", () => target.HasOpenGate);
+        target.IsCutOff = false;
+
+        target.Operate(
+            "restore", play.RestoreRequest(timeMs, new("2", 1)), () => target.Role.Standby!.Restore!.Result != null);
+
+        target.Client.Start(pauseMicrosMax: 150_000);
+        play.CheckEqualsRestore(target);
+        Assert.Equal(_world.Counters["standby: keys compared"], target.Role.Standby!.Restore!.Result!.Keys, 2.0);
+    }
+
+    private static RunCounters PlaySeeds(int count, Action<SimulatedWorld> play)
+    {
+        var (failures, totals) = (new List<string>(), new RunCounters());
+        foreach (var world in Enumerable.Range(1, count).Select(NewWorld))
+        {
+            if (Record.Exception(() => play(world)) is { } failure)
+                failures.Add($"seed {world.Seed}: {failure}\n{string.Join('\n', world.LastLines.TakeLast(20))}");
+            totals.Add(world.Counters);
+        }
+        Assert.True(failures.Count == 0, string.Join("\n\n", failures));
+        return totals;
+
+        static SimulatedWorld NewWorld(int seed) => new(seed);
     }
 
     private static void Play(SimulatedWorld world)

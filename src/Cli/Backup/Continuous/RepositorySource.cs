@@ -23,6 +23,8 @@ internal sealed class RepositorySource(
 
     public bool HasMetadata => true;
 
+    public int ShardCount => ShardRecipe.For(catalog, timeMs).Length;
+
     public static async Task<RepositorySource> OpenAsync(
         BackupLocation from, WorkProgress progress, CancellationToken stop)
     {

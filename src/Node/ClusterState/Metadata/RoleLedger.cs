@@ -23,7 +23,11 @@ public sealed record ReseedCluster(long Replaces, BackupSettings Source) : RoleC
 
 /// <summary>Turns the stores that a standby has replayed into its shards, and lets it serve.</summary>
 public sealed record CompletePromotion(long Replaces, ImmutableArray<SeededShard> Shards, ChangeCatalog Changes)
-    : RoleChange(Replaces);
+    : RoleChange(Replaces)
+{
+    /// <summary>Is set for a restore.</summary>
+    public RestoredKeys? Restored { get; init; }
+}
 
 /// <param name="Id">That of the <see cref="StandbyShard"/>.</param>
 /// <param name="Nodes">The first replicas. The first of them becomes the leader.</param>
@@ -73,13 +77,17 @@ internal static class RoleLedger
     private static MetaResult Set(MetaChange change, SetRole set)
     {
         var record = set.Record;
-        if (record.Standby is { } standby && standby.Shards.Count(shard => shard.Id == 0) is > 0 and var count)
+        if (record.Standby is { } standby
+            && standby.Shards.Concat(standby.Upcoming).Count(shard => shard.Id == 0) is > 0 and var count)
         {
             if (change.State.LastShard + count > ShardMap.ShardIdMax)
                 return OutOfIds();
             var next = TakeIds(change, count);
-            var shards = standby.Shards.Select(shard => shard.Id == 0 ? shard with { Id = next++ } : shard);
-            record = record with { Standby = standby with { Shards = [.. shards] } };
+            standby = standby with { Shards = Number(standby.Shards), Upcoming = Number(standby.Upcoming) };
+            record = record with { Standby = standby };
+
+            ImmutableArray<StandbyShard> Number(ImmutableArray<StandbyShard> shards) =>
+                [.. shards.Select(shard => shard.Id == 0 ? shard with { Id = next++ } : shard)];
         }
         if (set.StopsBackup)
             change.Set(change.State.Cluster! with { Backup = null });
@@ -94,7 +102,9 @@ internal static class RoleLedger
         var shards = standby.Shards.Zip(complete.Shards, (placed, seeded) =>
             NewShard(placed.Source with { Id = seeded.Id }, seeded.Nodes) with { Seed = seeded.Seed });
         ReplaceShards(change, [.. shards], complete.Changes);
-        return Enter(change, before with { Role = ClusterRole.Primary, Standby = standby with { Shards = [] } });
+        var restore = standby.Restore is null ? null : standby.Restore with { Result = complete.Restored };
+        standby = standby with { Shards = [], Upcoming = [], PromotedMs = change.NowMs, Restore = restore };
+        return Enter(change, before with { Role = ClusterRole.Primary, Standby = standby });
     }
 
     private static MetaResult Enter(MetaChange change, RoleRecord record)

@@ -24,6 +24,9 @@ public enum ClusterRole : byte
     Standby = 5,
 
     Promoting = 6,
+
+    /// <summary>An empty primary loads one time of a repository as a standby would, and then serves again.</summary>
+    Restoring = 7,
 }
 
 /// <summary>The role of a cluster, with everything that a new controller needs to continue changing it.</summary>
@@ -41,7 +44,12 @@ public sealed record RoleRecord(ClusterRole Role)
     public StandbyRecord? Standby { get; init; }
 
     [JsonIgnore]
-    public bool IsStandby => Role is ClusterRole.Standby or ClusterRole.Promoting;
+    public bool IsStandby => Role is ClusterRole.Standby or ClusterRole.Promoting or ClusterRole.Restoring;
+
+    /// <summary>Identifies the change that waits for the cluster's last writes, if there is one.</summary>
+    [JsonIgnore]
+    public long? QuietId =>
+        Role == ClusterRole.Demoting ? Demotion!.Id : Role == ClusterRole.Restoring ? Standby!.Source.StartedMs : null;
 
     public static RoleRecord Of(ClusterRecord? cluster) => cluster?.Role ?? Initial;
 }
@@ -69,6 +77,10 @@ public sealed record StandbyRecord(BackupSettings Source)
 
     public long PlacedMs { get; init; }
 
+    /// <summary>The children of a split that the primary has begun. They have no nodes yet, but those of their
+    /// parent fill them in advance.</summary>
+    public ImmutableArray<StandbyShard> Upcoming { get; init; } = [];
+
     /// <summary>Every shard has been loaded at least once.</summary>
     public bool IsSeeded { get; init; }
 
@@ -77,8 +89,39 @@ public sealed record StandbyRecord(BackupSettings Source)
 
     public Promotion? Promotion { get; init; }
 
-    /// <summary>Why the controller has rejected the last promotion, or null.</summary>
+    /// <summary>When the promotion was completed, or 0.</summary>
+    public long PromotedMs { get; init; }
+
+    /// <summary>Why the controller has rejected the last promotion or abandoned the restore, or null.</summary>
     public string? Refusal { get; init; }
+
+    /// <summary>The cores that all nodes together need for the primary's highest forecast load, or 0 if that is not
+    /// known.</summary>
+    public double PeakCores { get; init; }
+
+    /// <summary>Is set if the standby serves only to restore a backup.</summary>
+    public RestoreRecord? Restore { get; init; }
+}
+
+/// <param name="Id">The client chooses it, in order to recognize its restore.</param>
+/// <param name="Databases">The number of databases that the cluster has.</param>
+public sealed record RestoreRecord(string Id, int Databases)
+{
+    /// <summary>All nodes reject writes, and no shard has a key.</summary>
+    public bool IsTargetEmpty { get; init; }
+
+    /// <summary>Is set once the restore is complete.</summary>
+    public RestoredKeys? Result { get; init; }
+}
+
+/// <param name="Keys">Those that have not expired.</param>
+/// <param name="Expired">The others, which the shards delete.</param>
+/// <param name="Bytes">The size of the records.</param>
+/// <param name="Databases">All keys are in the first so many databases.</param>
+public sealed record RestoredKeys(long Keys, long Expired, long Bytes, int Databases)
+{
+    public RestoredKeys Plus(RestoredKeys other) =>
+        new(Keys + other.Keys, Expired + other.Expired, Bytes + other.Bytes, Math.Max(Databases, other.Databases));
 }
 
 /// <summary>An archived shard that nodes replay outside of Raft.</summary>
@@ -86,7 +129,11 @@ public sealed record StandbyRecord(BackupSettings Source)
 /// <param name="Timeline">The timeline in the repository.</param>
 /// <param name="Source">The id and the slots on the primary.</param>
 /// <param name="Nodes">The nodes that replay it.</param>
-public sealed record StandbyShard(int Id, int Timeline, ShardRange Source, ImmutableArray<int> Nodes);
+public sealed record StandbyShard(int Id, int Timeline, ShardRange Source, ImmutableArray<int> Nodes)
+{
+    /// <summary>The node that deletes its store once the others have caught up, or 0.</summary>
+    public int Leaving { get; init; }
+}
 
 /// <param name="AllowsLoss">The primary need not have been demoted.</param>
 /// <param name="IsDetached">The primary and the repository stay as they are.</param>

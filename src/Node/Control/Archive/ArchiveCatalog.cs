@@ -28,6 +28,14 @@ internal sealed record ArchiveCatalog(string ClusterId)
 
     public MetadataVersion[] Metadata { get; init; } = [];
 
+    /// <inheritdoc cref="ArchiveManifest.Splitting"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Succession? Splitting { get; init; }
+
+    /// <inheritdoc cref="ArchiveManifest.Load"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string[]? Load { get; init; }
+
     /// <summary>The highest <see cref="ArchiveManifest.Level"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int Level { get; init; }
@@ -97,12 +105,18 @@ internal sealed record ArchiveCatalog(string ClusterId)
             Versions = Versions.Join(manifest.Versions),
             Shards = [.. earlier, .. shards.Values.OrderBy(shard => shard.Range.Id)],
             Metadata = manifest.Metadata is { } version ? [.. Metadata, version] : Metadata,
+            Splitting = manifest.Splitting,
+            Load = manifest.Load ?? Load,
         };
         return manifest.OldestMs is { } oldestMs ? next.Since(oldestMs) : next;
     }
 
     /// <summary>The newest time that can be restored, or 0.</summary>
     public long NewestMs() => Windows() is [.., var last] ? last.ToUnixMs : 0;
+
+    /// <summary>Whether a time, which may be 0, can be restored.</summary>
+    public bool Contains(long timeMs) =>
+        Array.Exists(Windows(), window => window.FromUnixMs <= timeMs && timeMs <= window.ToUnixMs);
 
     /// <summary>The periods that can be restored, oldest first.</summary>
     public RestoreWindow[] Windows()

@@ -31,6 +31,7 @@ internal sealed partial class ArchiveCoordinator(
     private readonly BackupSettings _settings = cluster.Backup!;
     private readonly RepositorySession _session = new(access.Host.Background, seams, cluster.Backup!);
     private readonly WriterTurn _turn = new(seams.RoundMs);
+    private readonly LoadArchiver? _load = seams.NewLoadArchiver?.Invoke();
     private readonly List<Upload> _uploads = [];
     private (long DueMicros, Func<bool> IsOver, Action Next)? _wait;
     private long _nextRoundMicros;
@@ -211,6 +212,9 @@ internal sealed partial class ArchiveCoordinator(
         var problem = results.Select(result => result.Problem).FirstOrDefault(text => text is not null);
         var level = Features.Standbys.IsEnabledAt(state.FinalizedLevel) ? state.FinalizedLevel : 0;
         var demotion = RoleRecord.Of(state.Cluster).Demotion is { QuietMs: > 0 } last ? last : null;
+        // A cluster that rejects requests would pass on a load of zero.
+        var view = level > 0 && _load is not null && RoleRecord.Of(state.Cluster).Role == ClusterRole.Primary
+            ? access.Meta.View(access.Routing.Map) : null;
         Run(ArchiveStage.Recording, AppendAsync, appended =>
         {
             var (manifest, next) = appended;
@@ -230,8 +234,11 @@ internal sealed partial class ArchiveCoordinator(
             {
                 Writer = calls.Process,
                 Level = level,
+                Splitting = level > 0 && survey.Reshard is { Parents: [var parent] } split
+                    ? new([parent.Id], [.. split.Children]) : null,
                 Demotion = demotion?.Follows(catalog.Demotion) == true ? demotion : null,
                 Metadata = metadata is null ? null : await SaveAsync(metadata, revision, repository, stop),
+                Load = view is null ? null : await _load!.SaveAsync(repository, catalog, view, survey.TimeMs, stop),
                 OldestMs = mayDelete ? ArchiveRetention.DueOldestMs(catalog, _settings, survey.TimeMs) : null,
             };
             problem ??= ClockProblemOf(survey);

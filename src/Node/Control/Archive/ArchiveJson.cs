@@ -8,6 +8,7 @@ namespace ShardStore.Node.Control.Archive;
 [JsonSerializable(typeof(ArchiveCatalog))]
 [JsonSerializable(typeof(ArchiveManifest))]
 [JsonSerializable(typeof(ArchivedMetadata))]
+[JsonSerializable(typeof(ArchivedLoad))]
 [JsonSerializable(typeof(ArchiveProgress))]
 [JsonSerializable(typeof(UploadOrder))]
 [JsonSerializable(typeof(UploadResult))]

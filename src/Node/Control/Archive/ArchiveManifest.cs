@@ -23,7 +23,16 @@ internal sealed record ArchiveManifest(int Timeline, VersionBound Versions)
 
     public Succession[] Successions { get; init; } = [];
 
+    /// <summary>The split that is in progress. It may still fail.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Succession? Splitting { get; init; }
+
     public MetadataVersion? Metadata { get; init; }
+
+    /// <summary>Names the objects with the current <see cref="ArchivedLoad"/>, oldest first. No restore needs them.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string[]? Load { get; init; }
 
     /// <summary>If this is set, earlier times are no longer restorable.</summary>
     public long? OldestMs { get; init; }
@@ -67,7 +76,7 @@ internal sealed record ArchivedSnapshot(ShardRange Range, ShardBase Base, long S
 /// <summary>The repository has all entries of these shards up to this time.</summary>
 internal sealed record Watermark(long TimeMs, int[] Shards);
 
-/// <summary>A split or merge whose parents are archived up to their seals.</summary>
+/// <summary>A split or merge. A manifest lists it once its parents are archived up to their seals.</summary>
 internal sealed record Succession(int[] Parents, ShardRange[] Children);
 
 /// <summary>Names the object with the <see cref="ArchivedMetadata"/> from this time on.</summary>

@@ -25,11 +25,13 @@ internal static class ArchiveRetention
         Repository repository, ArchiveCatalog catalog, long runningSince, CancellationToken stop)
     {
         var used = catalog.BaseObjects().ToHashSet();
+        used.UnionWith(catalog.Load ?? []);
         var firstManifest = Math.Min(catalog.FirstManifest, runningSince);
         string[] limits =
         [
             Repository.NameOf(Repository.Manifests, firstManifest), Repository.NameOf(Repository.Log, firstManifest),
             Repository.NameOf(Repository.Snapshots, runningSince), Repository.NameOf(Repository.Metadata, runningSince),
+            Repository.NameOf(Repository.Load, runningSince),
         ];
         foreach (var limit in limits)
         {

@@ -18,6 +18,7 @@ internal sealed class Repository(string location, IObjectStore objects, ObjectCo
     public const string Log = "log";
     public const string Snapshots = "snapshots";
     public const string Metadata = "metadata";
+    public const string Load = "load";
 
     public const int SequenceDigits = 12;
 

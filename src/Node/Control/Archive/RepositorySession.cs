@@ -56,6 +56,9 @@ internal sealed record BackupSeams
 
     public long RoundMicros => RoundMs * 1000;
 
+    /// <summary>The most shards that a standby replays at once. With 0, it starts no thread.</summary>
+    public int ReplayThreads { get; init; } = Math.Clamp(2 * Environment.ProcessorCount, 4, 32);
+
     public Func<BackupSettings, Repository> Open { get; init; } =
         settings => Repository.Open(settings.Location, settings.KeyFile);
 
@@ -64,6 +67,9 @@ internal sealed record BackupSeams
 
     /// <summary>Whether this node's data directory may be a copy of one that is still in use. Any thread.</summary>
     public Func<bool> IsCopy { get; init; } = () => false;
+
+    /// <summary>Null on a node that keeps no load history.</summary>
+    public Func<LoadArchiver>? NewLoadArchiver { get; init; }
 
     public ILogger Logger { get; init; } = NullLogger.Instance;
 }

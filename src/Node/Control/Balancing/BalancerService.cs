@@ -62,7 +62,9 @@ public sealed class BalancerService(
         var second = Observe(view, nowMonotonicMs);
         _policy.Read(view, DefaultPolicy);
         SpeedHistory.Record(loads, _costs.Speeds, view, unixMs);
-        _tenants.AddSamples(view, _policy.Policy, unixMs);
+        // A standby imports the history of the tenants, which its own samples would hide.
+        if (!view.Role.IsStandby)
+            _tenants.AddSamples(view, _policy.Policy, unixMs);
         _learning.Observe(view, second with { Policy = _policy.Policy }, nowMonotonicMs, unixMs);
     }
 

@@ -4,7 +4,7 @@ namespace ShardStore.Node.Control.Balancing;
 
 /// <summary>Turns history from before into batches for the meta group. What is known already is left out, so that the
 /// same import again costs nothing.</summary>
-internal sealed class LoadImport(LoadKeeper loads, LoadMeasure measure, long nowUnixMs)
+internal sealed class LoadImport(LoadKeeper loads, long nowUnixMs)
 {
     /// <summary>Codes in a batch: 64 KiB. A whole history of one shard fits, and an entry of the log that carries it is
     /// no burden beside those of a second's writes.</summary>
@@ -12,25 +12,22 @@ internal sealed class LoadImport(LoadKeeper loads, LoadMeasure measure, long now
 
     private readonly List<LoadBlock> _blocks = [];
     private readonly long _stepMs = loads.StepSeconds * 1000L;
-    private (int Shard, long Bucket)? _last;
-
-    /// <summary>What the ids are of.</summary>
-    public SeriesKind Kind { get; init; } = SeriesKind.Shard;
+    private (MeasureKey Key, long Bucket)? _last;
 
     public int Added { get; private set; }
     public int Known { get; private set; }
     public int TooOld { get; private set; }
 
-    /// <summary>One shard's values from <paramref name="firstBucket"/> on; null or no number: not measured. At most as
-    /// many as the history keeps.</summary>
-    public void Add(int shard, long firstBucket, IReadOnlyList<double?> values)
+    /// <summary>The values of one series from <paramref name="firstBucket"/> on, and at most as many as the history
+    /// keeps.</summary>
+    public void Add(MeasureKey key, long firstBucket, LoadCode[] values)
     {
         var oldest = (nowUnixMs / _stepMs) - loads.StepsKept;
-        var known = KnownFrom(shard, Math.Max(firstBucket, oldest));
-        var codes = new LoadCode[values.Count];
+        var known = KnownFrom(key, Math.Max(firstBucket, oldest));
+        var codes = new LoadCode[values.Length];
         for (var i = 0; i < codes.Length; i++)
         {
-            var code = LoadCode.Of(values[i] ?? double.NaN);
+            var code = values[i];
             if (code.IsNone)
                 continue;
             if (firstBucket + i < oldest)
@@ -45,17 +42,8 @@ internal sealed class LoadImport(LoadKeeper loads, LoadMeasure measure, long now
             return;
         var end = Array.FindLastIndex(codes, code => !code.IsNone) + 1;
         Added += codes.Count(code => !code.IsNone);
-        _last = (shard, firstBucket + end - 1);
-        _blocks.Add(new LoadBlock
-        {
-            Kind = Kind,
-            Metric = measure.Whole,
-            WidthSeconds = loads.StepSeconds,
-            FirstBucket = firstBucket + begin,
-            Buckets = end - begin,
-            Ids = [shard],
-            Codes = codes[begin..end],
-        });
+        _last = (key, firstBucket + end - 1);
+        _blocks.Add(LoadBlock.Of(key.Of(key.Measure.Whole), loads.StepSeconds, firstBucket + begin, codes[begin..end]));
     }
 
     public IEnumerable<byte[]> Batches()
@@ -78,12 +66,11 @@ internal sealed class LoadImport(LoadKeeper loads, LoadMeasure measure, long now
     }
 
     /// <summary>True when the last value that was added is part of this node's history.</summary>
-    public bool IsSeen() => _last is not { } last || KnownFrom(last.Shard, last.Bucket).Contains(last.Bucket);
+    public bool IsSeen() => _last is not { } last || KnownFrom(last.Key, last.Bucket).Contains(last.Bucket);
 
-    private HashSet<long> KnownFrom(int shard, long firstBucket)
+    private HashSet<long> KnownFrom(MeasureKey key, long firstBucket)
     {
-        var series = loads.Series(
-            new MeasureKey(Kind, shard, measure), loads.StepSeconds, firstBucket: firstBucket);
+        var series = loads.Series(key, loads.StepSeconds, firstBucket: firstBucket);
         var start = series.StartUnixMs / _stepMs;
         return [.. Enumerable.Range(0, series.Values.Length).Where(i => float.IsFinite(series.Values[i]))
             .Select(i => start + i)];

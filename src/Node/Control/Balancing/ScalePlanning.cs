@@ -31,6 +31,13 @@ public sealed record ScaleOutlook(long AtMs, ScaleInput Input)
 
     /// <summary>Until the cost of requests has been measured, the target is the smallest allowed size.</summary>
     public bool IsCalibrated { get; init; }
+
+    /// <summary>The cores that all nodes together need for the highest load of the forecast or the last season,
+    /// including the headroom that the policy keeps. It is null until the costs are calibrated.</summary>
+    public double? PeakCores => MeasurePeakCores?.Invoke();
+
+    /// <summary>Any thread may call it. Only a continuous backup does, and seldom.</summary>
+    internal Func<double>? MeasurePeakCores { get; init; }
 }
 
 /// <summary>Prepares the input of the <see cref="ScalePlanner"/> on the controller. It is not thread-safe.</summary>
@@ -107,7 +114,12 @@ internal sealed class ScalePlanning(LoadKeeper loads)
         var (startup, fill) = (record.StartupSeconds ?? policy.Scaling.StartupSeconds, FillSeconds(snapshot));
         var lead = startup + (fill * (record.FillFactor ?? 1)) + policy.Scaling.MarginSeconds;
         var zones = snapshot.Nodes.Where(node => !node.IsLeaving).DistinctBy(node => node.Zone).Count();
-        var input = new ScaleInput(DemandOf(round, tenants.Corrections), nodes - unusable, lead, policy)
+        var (step, demandOf) = (_step, DemandOf(round, tenants.Corrections));
+        var (floor, cores) = (FloorOf(view, round), snapshot.Nodes.Average(node => node.CapacityCores));
+        var sizing = _samples.IsCalibrated ? _samples.MedianSizing(step?.Peak) : null;
+        var demand = sizing is null ? NodeDemand.None : demandOf(sizing);
+        demand = floor > 0 ? demand.WithCpuFloor(floor / cores) : demand;
+        var input = new ScaleInput(demand, nodes - unusable, lead, policy)
         {
             ThrottledTenant = tenants.Throttled,
             HasUnusedReservations = tenants.Corrections.HasUnusedReservations,
@@ -120,19 +132,29 @@ internal sealed class ScalePlanning(LoadKeeper loads)
             Unusable = unusable,
             StartupSeconds = startup,
             FillEstimateSeconds = fill,
-            IsCalibrated = _samples.IsCalibrated,
+            // A standby that does not know its primary's load would shrink.
+            IsCalibrated = sizing is not null && (floor > 0 || !view.Role.IsStandby),
+            MeasurePeakCores = sizing is null ? null
+                : () => Math.Max(floor, cores * Highest(sizing.Only(Resource.Cpu))),
         };
+
+        double Highest(NodeSizing cpu) =>
+            Math.Max(demandOf(cpu).Peak(), step is null ? 0 : cpu.NodesFor(step.SeasonPeakOps, step.Peak));
     }
 
-    private NodeDemand DemandOf(ControllerRound round, TenantCorrections tenants)
+    /// <summary>The cores that the primary of a standby needs. They still count for a season after the promotion,
+    /// because the cluster has not measured what its peak costs until then.</summary>
+    private double FloorOf(MetaView view, ControllerRound round) =>
+        view.Role.Standby is { } standby && (view.Role.IsStandby || round.AtMs - standby.PromotedMs < loads.SeasonMs)
+            ? standby.PeakCores : 0;
+
+    private Func<NodeSizing, NodeDemand> DemandOf(ControllerRound round, TenantCorrections tenants)
     {
-        if (!_samples.IsCalibrated)
-            return NodeDemand.None;
         var ageSeconds = Math.Max(0, (round.AtMs / 1000.0) - ((_known.Step + 1) * loads.StepSeconds));
-        return _samples.MedianSizing(_step?.Peak).Demand(
-            _step?.Ops is { } ops ? ops with { AgeSeconds = ageSeconds } : null,
-            Math.Max(0, _samples.CurrentOps + tenants.ShortfallOps), _step?.RecentPeakOps ?? 0, _step?.Peak,
-            round.AtMs);
+        var (step, currentOps, atMs) = (_step, Math.Max(0, _samples.CurrentOps + tenants.ShortfallOps), round.AtMs);
+        return sizing => sizing.Demand(
+            step?.Ops is { } ops ? ops with { AgeSeconds = ageSeconds } : null, currentOps, step?.RecentPeakOps ?? 0,
+            step?.Peak, atMs);
     }
 
     private StepForecast ForecastStep(
@@ -142,8 +164,10 @@ internal sealed class ScalePlanning(LoadKeeper loads)
         var steps = (int)Math.Ceiling(ScalePlanner.LookBackSeconds(snapshot.Policy) / loads.StepSeconds);
         return new StepForecast(
             snapshot.Policy.Mode == BalancerMode.Reactive ? null : ShortPeaks.Widen(forecast(), Minutes(series)),
-            total.Values[^Math.Min(steps, total.Count)..].ToArray().Max(),
+            Highest(steps), Highest((int)(loads.SeasonMs / 1000 / loads.StepSeconds)),
             PeakOf(total, snapshot.Nodes.Average(node => node.CapacityCores)));
+
+        double Highest(int count) => total.Values[^Math.Min(count, total.Count)..].ToArray().Max();
     }
 
     /// <summary>The requests of all shards in each minute up to the end of the last step.</summary>
@@ -199,5 +223,6 @@ internal sealed class ScalePlanning(LoadKeeper loads)
         return seconds / (snapshot.Nodes.Length + 1) / Math.Min(limits.ReplicaMovesPerNodeMax, limits.ReplicaMovesMax);
     }
 
-    private sealed record StepForecast(QuantileForecast? Ops, double RecentPeakOps, PeakUse? Peak);
+    private sealed record StepForecast(
+        QuantileForecast? Ops, double RecentPeakOps, double SeasonPeakOps, PeakUse? Peak);
 }

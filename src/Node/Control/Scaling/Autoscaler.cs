@@ -57,8 +57,8 @@ internal sealed class Autoscaler(
             return;
         var view = cluster.Meta.View(cluster.Routing.Map);
         _handled = view.Scaling.Operation is null ? round : null;
-        // A cluster that serves no clients would shrink, and be overloaded when it becomes the primary.
-        if (view.Role.Role != ClusterRole.Primary && view.Scaling.Operation is null)
+        // A demoted cluster would shrink, and be overloaded when it serves again.
+        if (view.Role.Role is not (ClusterRole.Primary or ClusterRole.Standby) && view.Scaling.Operation is null)
             return;
         if (!view.IsLeader || !view.HasAllInitialNodes
             || round.Snapshot.Policy.Version != (view.Policy?.Version ?? 0))

@@ -197,7 +197,8 @@ internal sealed class ScaleSteps(
         nowMs - operation.ProgressMs > 1000 * rules.ProgressTimeoutSeconds;
 
     private int ReplicasOn(Func<int, bool> isCounted) =>
-        view.Shards.Sum(shard => shard.Replicas.Count(replica => isCounted(replica.Node)));
+        view.Shards.Sum(shard => shard.Replicas.Count(replica => isCounted(replica.Node)))
+        + (view.Role.Standby?.Shards.Sum(shard => shard.Nodes.Count(isCounted)) ?? 0);
 
     private double SecondsIn(ScaleOperation operation) => Math.Max(0, nowMs - operation.StageSinceMs) / 1000.0;
 

@@ -16,10 +16,6 @@ internal sealed record ArchiveView(Repository Repository, ArchiveCatalog Catalog
 
     /// <summary>The newest time that a cluster of this command level can replay, or 0.</summary>
     public long NewestMs(int level) => Catalog.Level > level ? Catalog.BeforeLevelMs : Catalog.NewestMs();
-
-    /// <summary>Whether a time, which may be 0, can be restored.</summary>
-    public bool Contains(long timeMs) =>
-        Array.Exists(Catalog.Windows(), window => window.FromUnixMs <= timeMs && timeMs <= window.ToUnixMs);
 }
 
 /// <summary>Runs steps in the background, one at a time, each with the latest catalog of the standby's repository.

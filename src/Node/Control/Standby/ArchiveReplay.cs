@@ -4,14 +4,17 @@ using ShardStore.Storage.Space;
 namespace ShardStore.Node.Control.Standby;
 
 /// <summary>Brings stores to a time by applying the archived entries. A segment holds entries of many shards, so it is
-/// read once for all of them. A shard that fails gets a <see cref="ReplayedShard.Problem"/>, and the others continue.
-/// </summary>
+/// read once for all of them, and they apply their entries in parallel. A shard that fails gets a
+/// <see cref="ReplayedShard.Problem"/>, and the others continue.</summary>
 internal sealed class ArchiveReplay(ArchiveView view, ReplayStores stores, long timeMs)
 {
+    private const int UnappliedBytesMax = 16 << 20;
+
     private readonly Dictionary<(int Timeline, int Shard), ArchivedShard> _archived =
         view.Catalog.Shards.ToDictionary(shard => (shard.Timeline, shard.Range.Id));
 
     private readonly Dictionary<(int Timeline, int Shard), Run> _runs = [];
+    private long _unappliedBytes;
 
     public ArchivedShard? Find((int Timeline, int Shard) source) => _archived.GetValueOrDefault(source);
 
@@ -57,48 +60,79 @@ internal sealed class ArchiveReplay(ArchiveView view, ReplayStores stores, long 
             foreach (var manifest in manifests)
             {
                 foreach (var segment in manifest.Segments)
-                    await ApplyAsync(segment, manifest.Timeline, sequence, stop);
+                    await ReadAsync(segment, manifest.Timeline, sequence, stop);
                 sequence++;
+                await ApplyAsync();
             }
             if (_runs.Count == 0)
                 return;
         }
     }
 
-    private async Task ApplyAsync(ArchivedSegment segment, int timeline, long manifest, CancellationToken stop)
+    private async Task ReadAsync(ArchivedSegment segment, int timeline, long manifest, CancellationToken stop)
     {
         BlobReader? reader = null;
         foreach (var span in segment.Spans)
         {
             if (!_runs.TryGetValue((timeline, span.Shard), out var run)
-                || run.Shard.Next < span.First || run.Shard.Next > span.Last)
+                || run.NextToRead < span.First || run.NextToRead > span.Last)
                 continue;
             try
             {
-                stores.RequireRoom(span.Bytes, DiskUse.Log);
-                await ApplyAsync(run, span, reader ??= new BlobReader(view.Repository, segment.Blob, stop), manifest);
+                stores.RequireRoom(_unappliedBytes + span.Bytes, DiskUse.Log);
+                await ReadAsync(run, span, reader ??= new BlobReader(view.Repository, segment.Blob, stop), manifest);
             }
             catch (Exception failure) when (ReplayStores.IsLocal(failure))
             {
-                Fail([run], failure.Message);
+                // The entries before the failure may be all that is needed.
+                await ApplyAsync();
+                if (_runs.ContainsKey(run.Shard.Source))
+                    Fail([run], failure.Message);
                 reader = null;
             }
         }
     }
 
-    private async Task ApplyAsync(Run run, LogSpan span, BlobReader reader, long manifest)
+    private async Task ReadAsync(Run run, LogSpan span, BlobReader reader, long manifest)
     {
-        var (shard, isLater) = (run.Shard, false);
-        while (!isLater && shard.Next <= Math.Min(span.Last, run.LastIndex))
+        while (run.NextToRead <= Math.Min(span.Last, run.LastIndex) && _runs.ContainsKey(run.Shard.Source))
         {
             var record = await ArchiveRecord.ReadAsync(reader);
-            if (record.Shard == span.Shard && record.Number == shard.Next)
-                isLater = !shard.TryApply(record.Payload, manifest, run.EndMs);
+            if (record.Shard != span.Shard || record.Number != run.NextToRead)
+                continue;
+            run.Unapplied.Add((record.Payload, manifest));
+            if ((_unappliedBytes += ArchiveRecord.HeaderBytes + record.Payload.Length) >= UnappliedBytesMax)
+                await ApplyAsync();
         }
-        shard.Verify(run.Archived);
-        shard.Maintain();
-        if (isLater || shard.Next > run.LastIndex)
-            Finish(run);
+    }
+
+    private async Task ApplyAsync()
+    {
+        Run[] runs = [.. _runs.Values.Where(run => run.Unapplied.Count > 0)];
+        await stores.ForEachAsync(runs, Apply);
+        _unappliedBytes = 0;
+        foreach (var run in runs)
+        {
+            if (run.Problem is { } problem)
+                Fail([run], problem);
+            else if (run.IsAtEnd || run.Shard.Next > run.LastIndex)
+                Finish(run);
+        }
+    }
+
+    private static void Apply(Run run)
+    {
+        try
+        {
+            run.IsAtEnd = !run.Unapplied.TrueForAll(each => run.Shard.TryApply(each.Payload, each.Manifest, run.EndMs));
+            run.Shard.Verify(run.Archived);
+            run.Shard.Maintain();
+        }
+        catch (Exception failure) when (ReplayStores.IsLocal(failure))
+        {
+            run.Problem = failure.Message;
+        }
+        run.Unapplied.Clear();
     }
 
     private void Finish(Run run)
@@ -117,5 +151,15 @@ internal sealed class ArchiveReplay(ArchiveView view, ReplayStores stores, long 
         }
     }
 
-    private sealed record Run(ReplayedShard Shard, ArchivedShard Archived, ulong LastIndex, long EndMs);
+    private sealed record Run(ReplayedShard Shard, ArchivedShard Archived, ulong LastIndex, long EndMs)
+    {
+        public List<(ReadOnlyMemory<byte> Payload, long Manifest)> Unapplied { get; } = [];
+
+        public ulong NextToRead => Shard.Next + (ulong)Unapplied.Count;
+
+        /// <summary>The next entry is later than the time.</summary>
+        public bool IsAtEnd { get; set; }
+
+        public string? Problem { get; set; }
+    }
 }

@@ -1,6 +1,7 @@
 using ShardStore.Balancer;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Archive;
+using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Coordination.Cluster;
 using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Replication;
@@ -16,6 +17,12 @@ internal sealed record StandbySeams
 
     /// <summary>The document of the policy that applies while none has been set.</summary>
     public Func<string> DefaultPolicy { get; init; } = () => PolicyDocument.Write(BalancingPolicy.Default);
+
+    /// <summary>The effective policy. It is null until the controller's first round.</summary>
+    public Func<BalancingPolicy?> Policy { get; init; } = () => null;
+
+    /// <summary>Null on a node that keeps no load history.</summary>
+    public LoadKeeper? Loads { get; init; }
 
     public Func<int, bool> IsDown { get; init; } = _ => false;
 
@@ -108,6 +115,7 @@ public sealed class ClusterRoles
     private void UpdateGate() => _hosts.Gate.Set(Role.Role switch
     {
         ClusterRole.Standby or ClusterRole.Promoting => "this cluster is a standby",
+        ClusterRole.Restoring => "this cluster is being restored",
         ClusterRole.Fenced => FencedReason,
         not ClusterRole.Primary => "this cluster has been demoted",
         _ when _backup.IsSuperseded => FencedReason,
@@ -126,18 +134,19 @@ public sealed class ClusterRoles
         return Follower.Report();
     }
 
-    private void ReportQuiet(long demotion, Action<Answer<QuietReport[]>> done)
+    private void ReportQuiet(long id, Action<Answer<QuietReport[]>> done)
     {
-        if (Role is not { Role: ClusterRole.Demoting } role || role.Demotion!.Id != demotion)
+        if (Role.QuietId != id)
         {
-            done(new Refusal("this node has not applied the demotion"));
+            done(new Refusal("this node has not applied the change of the role"));
             return;
         }
         _hosts.Collect(
             host => _node.ShardsOf(host).Where(shard => !shard.Group.IsBroken).Select(shard => new QuietReport(
                 ReplicaReport.Of(shard.Group),
                 shard is { AreWritesApplied: true, Group: { Applier.IsBehind: false, Raft: var raft } }
-                && raft.AppliedIndex == raft.LastIndex)),
+                && raft.AppliedIndex == raft.LastIndex,
+                HasKeys: shard.Group.Machine.Store.KeyCount > 0)),
             reports => done(reports));
     }
 }

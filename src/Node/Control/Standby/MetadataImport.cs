@@ -7,14 +7,15 @@ using ShardStore.Node.Control.Archive;
 
 namespace ShardStore.Node.Control.Standby;
 
-/// <summary>Gives a standby the users, functions, settings and tenants of its primary. The rest of the balancing policy
-/// names the zones and providers of the other site, and stays behind.</summary>
+/// <summary>Gives a standby the users, functions, settings, tenants and load profiles of its primary. The rest of the
+/// balancing policy names the zones and providers of the other site, and stays behind.</summary>
 /// <param name="Name">The object in the repository.</param>
 /// <param name="Archived">Its content.</param>
 internal sealed record MetadataImport(string Name, ArchivedMetadata Archived)
 {
     private const string DefaultUser = "default";
     private const string Tenants = "tenants";
+    private const string Profiles = "profiles";
 
     /// <summary>Compiling them takes too long for a loop.</summary>
     private readonly FunctionLibrary[] _libraries = Array.ConvertAll(Archived.Libraries, FunctionLibrary.Load);
@@ -27,10 +28,11 @@ internal sealed record MetadataImport(string Name, ArchivedMetadata Archived)
     };
 
     /// <summary>Returns null once the standby has everything.</summary>
-    /// <exception cref="PolicyException">The tenants do not fit the standby's policy.</exception>
-    public MetaCommand? NextChange(MetaState state, StandbyRecord standby, Func<string> defaultPolicy) =>
+    /// <exception cref="PolicyException">The tenants or the profiles do not fit the standby's policy.</exception>
+    public MetaCommand? NextChange(
+        MetaState state, StandbyRecord standby, PrimaryLoad load, Func<string> defaultPolicy) =>
         ChangeUsers(state.Users, standby.Users) ?? ChangeLibrary(state.Scripts) ?? ChangeSettings(state.Cluster!)
-        ?? (MetaCommand?)ChangeTenants(state.Policy, defaultPolicy);
+        ?? (MetaCommand?)ChangePolicy(state.Policy, standby, load, defaultPolicy);
 
     private static bool IsOpen(string rules) => rules.StartsWith("on nopass", StringComparison.Ordinal);
 
@@ -58,17 +60,23 @@ internal sealed record MetadataImport(string Name, ArchivedMetadata Archived)
         Archived.Settings?.Except(cluster.Parameters ?? []).ToImmutableSortedDictionary() is { Count: > 0 } changed
             ? new SetParameters(changed) : null;
 
-    private SetPolicy? ChangeTenants(PolicyRecord? own, Func<string> defaultPolicy)
+    private SetPolicy? ChangePolicy(
+        PolicyRecord? own, StandbyRecord standby, PrimaryLoad load, Func<string> defaultPolicy)
     {
-        var wanted = TenantsOf(Archived.Policy);
-        if (JsonNode.DeepEquals(wanted, TenantsOf(own?.Json)))
+        var tenants = ListOf(Archived.Policy, Tenants);
+        var profiles = load.ProfilesFor(standby.Shards) ?? ListOf(own?.Json, Profiles);
+        // The profiles are archived separately, so they may still name a tenant that has been deleted.
+        profiles.RemoveAll(profile => (string?)profile!["tenant"] is { } name && name != TenantRules.DefaultName
+            && !tenants.Any(tenant => (string?)tenant!["name"] == name));
+        if (JsonNode.DeepEquals(tenants, ListOf(own?.Json, Tenants))
+            && JsonNode.DeepEquals(profiles, ListOf(own?.Json, Profiles)))
             return null;
         var policy = PolicyDocument.ReadObject(own?.Json ?? defaultPolicy());
-        policy[Tenants] = wanted.DeepClone();
+        (policy[Tenants], policy[Profiles]) = (tenants.DeepClone(), profiles.DeepClone());
         PolicyDocument.Parse(policy.ToJsonString());
         return new SetPolicy(policy.ToJsonString()) { Replaces = own?.Version ?? 0 };
 
-        static JsonNode TenantsOf(string? json) =>
-            (json is null ? null : PolicyDocument.ReadObject(json)[Tenants]) ?? new JsonArray();
+        static JsonArray ListOf(string? json, string name) =>
+            (json is null ? null : PolicyDocument.ReadObject(json)[name]?.AsArray()) ?? [];
     }
 }

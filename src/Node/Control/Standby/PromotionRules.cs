@@ -14,7 +14,7 @@ internal static class PromotionRules
     public static string? Refuse(ArchiveView view, Promotion promotion, string name, int level)
     {
         var (catalog, timeMs) = (view.Catalog, view.NewestMs(level));
-        if (!view.Contains(timeMs))
+        if (!view.Catalog.Contains(timeMs))
             return $"{view.Repository.Location} has no time that this cluster can restore";
         if (promotion.IsDetached || catalog.PromotedBy == name)
             return null;
@@ -61,8 +61,10 @@ internal static class PromotionRules
     /// <param name="standby">Has the time of the promotion.</param>
     /// <param name="reports">The latest ones, by node and shard.</param>
     /// <param name="isAwaited">Whether a node that has not finished a shard is worth waiting for.</param>
+    /// <param name="chooseLeaders">Returns one of the nodes that have each shard.</param>
     public static ImmutableArray<SeededShard>? Seed(
-        StandbyRecord standby, Func<int, int, ReplayReport?> reports, Func<int, bool> isAwaited)
+        StandbyRecord standby, Func<int, int, ReplayReport?> reports, Func<int, bool> isAwaited,
+        Func<int[][], int[]> chooseLeaders)
     {
         var ready = new List<(StandbyShard Shard, (int Node, FinalState State)[] Stores)>();
         foreach (var shard in standby.Shards)
@@ -76,6 +78,7 @@ internal static class PromotionRules
             ready.Add((shard, [.. alike]));
         }
         var decided = ready.SelectMany(each => each.Stores).SelectMany(each => each.State.Decisions).ToHashSet();
+        var leaders = chooseLeaders([.. ready.Select(each => Array.ConvertAll(each.Stores, store => store.Node))]);
         return [.. ready.Select((each, place) =>
         {
             var (nodes, state) = (Array.ConvertAll(each.Stores, store => store.Node), each.Stores[0].State);
@@ -84,7 +87,7 @@ internal static class PromotionRules
             var seed = new ShardSeed(
                 each.Stores.Max(store => store.State.Index), state.ClockMs, state.ContentHash,
                 [.. state.Prepared.Where(decided.Contains)], standby.Promotion!.VersionFloor);
-            var leader = nodes[place % nodes.Length];
+            var leader = leaders[place];
             return new SeededShard(each.Shard.Id, [leader, .. nodes.Except([leader]), .. empty], seed);
         })];
     }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ShardStore.Node.Control.Archive;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Storage;
 using ShardStore.Storage.Space;
@@ -7,7 +8,7 @@ namespace ShardStore.Node.Control.Standby;
 
 /// <summary>The stores that a standby has open outside of Raft groups. They share the node's memory and disk budgets
 /// with its replicas. Thread-safe.</summary>
-internal sealed class ReplayStores(ReplicaHost host, long roundMs)
+internal sealed class ReplayStores(ReplicaHost host, BackupSeams seams)
 {
     private readonly ConcurrentDictionary<string, IKeyValueStore> _open = [];
 
@@ -15,17 +16,36 @@ internal sealed class ReplayStores(ReplicaHost host, long roundMs)
 
     public IDiskSpace Space => host.Space;
 
-    public long RoundMs => roundMs;
+    public long RoundMs => seams.RoundMs;
 
     public long CheckpointBytes => host.Options.CheckpointBytes;
 
-    public long MonotonicMs => host.NowMicros / 1000;
+    public long MonotonicMs => host.Clock.MonotonicMicros / 1000;
 
     public long WallMs => host.Clock.WallMs;
 
     /// <summary>Such a failure concerns one shard or object, and the other shards continue.</summary>
     public static bool IsLocal(Exception failure) =>
         failure is IOException or StorageCorruptException or InvalidDataException;
+
+    /// <summary>Works on several stores at once. That often waits for the disk, so it has threads of its own.</summary>
+    public Task ForEachAsync<T>(T[] shards, Action<T> work)
+    {
+        var next = -1;
+        if (seams.ReplayThreads > 0)
+        {
+            return Task.WhenAll(Enumerable.Range(0, Math.Min(shards.Length, seams.ReplayThreads)).Select(_ =>
+                Task.Factory.StartNew(Work, default, TaskCreationOptions.LongRunning, TaskScheduler.Default)));
+        }
+        Work();
+        return Task.CompletedTask;
+
+        void Work()
+        {
+            while (Interlocked.Increment(ref next) is var at && at < shards.Length)
+                work(shards[at]);
+        }
+    }
 
     public IKeyValueStore Open(string directory, out CheckpointState? state) =>
         Add(directory, Engine.Open(directory, out state));

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ShardStore.Engine;
+using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Archive;
 using ShardStore.Storage;
 using ShardStore.Storage.Space;
@@ -42,7 +43,11 @@ internal sealed class ReplayedShard
     private const int CheckpointRounds = 15;
     private const int IdleCheckpointRounds = 900;
     private const int EntriesPerTick = 64;
-    private const int MaintenanceStepsMax = 256;
+    private const int PurgeStepsMax = 256;
+
+    /// <summary>Maintenance delays the replay, so it takes a few steps at a time, and more for many written bytes.
+    /// </summary>
+    private const int MaintenanceStepsMin = 4, BytesPerMaintenanceStep = 64 << 10;
 
     private readonly ReplayStores _stores;
     private readonly Queue<(ulong Index, ulong Hash, long AtMs)> _hashes = new();
@@ -51,7 +56,8 @@ internal sealed class ReplayedShard
     private long _partsManifest;
     private long _appliedBytes;
     private ulong _verifiedIndex;
-    private ulong _maintainedIndex;
+    private long _unmaintainedBytes;
+    private long _changedMs;
     private long _begunPurge;
 
     public ReplayedShard(
@@ -62,6 +68,7 @@ internal sealed class ReplayedShard
         Replay.RememberDecisions(position.Decisions, state.ClockMs);
         Next = position.PartsIndex > 0 ? position.PartsIndex : state.AppliedIndex + 1;
         (_checkpoint, _verifiedIndex) = ((state.AppliedIndex, stores.MonotonicMs), state.AppliedIndex);
+        _changedMs = stores.MonotonicMs;
     }
 
     public string Directory { get; }
@@ -85,6 +92,20 @@ internal sealed class ReplayedShard
 
     /// <summary>The content is not the state of any entry, so the shard has to be loaded again.</summary>
     public bool IsBroken { get; private set; }
+
+    /// <summary>Setting it abandons the one before.</summary>
+    public EarlySplit? Split
+    {
+        get;
+        set
+        {
+            field?.Detach();
+            field = value;
+        }
+    }
+
+    /// <summary>Is counted once the store has reached the time of a restore.</summary>
+    public RestoredKeys? Keys { get; set; }
 
     /// <summary>The newest purge that is complete in this store. Any thread may read it.</summary>
     public long Purged { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
@@ -127,7 +148,7 @@ internal sealed class ReplayedShard
             return IsBroken = false;
         IsBroken = false;
         _partsManifest = Replay.PartsIndex == Next ? manifest : _partsManifest;
-        _appliedBytes += payload.Length;
+        (_appliedBytes, _unmaintainedBytes) = (_appliedBytes + payload.Length, _unmaintainedBytes + payload.Length);
         if (Next++ == Replay.Index)
             RememberHash();
         if (Next % EntriesPerTick == 0)
@@ -166,10 +187,13 @@ internal sealed class ReplayedShard
     /// </summary>
     public void Maintain(bool mustBeDurable = false)
     {
-        var (maintenance, isIdle) = (Store.Maintenance, _maintainedIndex == Replay.Index);
-        _maintainedIndex = Replay.Index;
-        maintenance?.Tick(_stores.MonotonicMs);
-        for (var step = 0; step < MaintenanceStepsMax && !mustBeDurable && maintenance?.HasWork(isIdle) == true; step++)
+        var (maintenance, nowMs) = (Store.Maintenance, _stores.MonotonicMs);
+        var steps = mustBeDurable ? 0 : MaintenanceStepsMin + (_unmaintainedBytes / BytesPerMaintenanceStep);
+        (_changedMs, _unmaintainedBytes) = (_unmaintainedBytes > 0 ? nowMs : _changedMs, 0);
+        var isIdle = nowMs - _changedMs > CheckpointRounds * _stores.RoundMs;
+        Split?.Continue(scanMs: 0);
+        maintenance?.Tick(nowMs);
+        for (; steps > 0 && maintenance?.HasWork(isIdle) == true; steps--)
             maintenance.RunStep(isIdle);
         if (Store.Damage is { } corruption)
         {
@@ -184,6 +208,17 @@ internal sealed class ReplayedShard
             Checkpoint();
     }
 
+    /// <summary>Fills the children for a quarter of a round, during which the other shards wait.</summary>
+    public void ContinueSplit(StandbyShard[] children, CancellationToken stop)
+    {
+        if (Split is not { IsUsable: true })
+        {
+            Split = null;
+            Split = EarlySplit.TryBegin(_stores, Replay.Shard, children);
+        }
+        Split?.Continue(scanMs: _stores.RoundMs / 4, stop);
+    }
+
     /// <summary>Takes the next steps of a purge, once the primary's deletions up to its start have been replayed.
     /// </summary>
     public void Purge(long id, long beganMs)
@@ -194,7 +229,7 @@ internal sealed class ReplayedShard
         if (_begunPurge != id)
             store?.BeginPurge();
         _begunPurge = id;
-        for (var step = 0; step < MaintenanceStepsMax && store?.PollPurge() == PurgeStage.Rewriting; step++)
+        for (var step = 0; step < PurgeStepsMax && store?.PollPurge() == PurgeStage.Rewriting; step++)
             RewrittenBytes += store.RunPurgeStep();
         var stage = store?.PollPurge() ?? PurgeStage.Done;
         if (stage == PurgeStage.AwaitsCheckpoint && Store.Damage is null)
@@ -230,7 +265,10 @@ internal sealed class ReplayedShard
         Final = promotedMs == 0 || UntilMs != promotedMs || IsBroken || _checkpoint.Index != Replay.Index ? null : new(
             Replay.Index, Replay.Shard.ClockMs, Store.ContentHash,
             [.. Replay.Shard.Intents.All.Where(intent => !intent.IsDecision).Select(intent => intent.Id)],
-            [.. Replay.Decisions]),
+            [.. Replay.Decisions])
+        {
+            Keys = Keys,
+        },
     };
 
     private void RememberHash()

@@ -1,3 +1,4 @@
+using ShardStore.Balancer;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Archive;
@@ -10,10 +11,13 @@ namespace ShardStore.Node.Control.Standby;
 /// </summary>
 internal static class RoleRequests
 {
+    private const string BeingRestored = "this cluster is being restored; wait until that has finished";
+
     public static RoleChange? Demote(RoleRecord role, ArchiveProgress? backup, long nowMs) => role.Role switch
     {
         ClusterRole.Demoting or ClusterRole.Demoted or ClusterRole.Fenced => null,
         ClusterRole.Resuming => throw new RoleException("the last demotion is still being undone; try again"),
+        ClusterRole.Restoring => throw new RoleException(BeingRestored),
         not ClusterRole.Primary => throw new RoleException("this cluster is a standby, so it cannot be demoted"),
         _ when backup is null => throw new RoleException(
             "no continuous backup is running, so no standby can have the writes; run `ctl backup start` first"),
@@ -34,6 +38,7 @@ internal static class RoleRequests
         return role.Role switch
         {
             ClusterRole.Primary => null,
+            ClusterRole.Restoring => throw new RoleException(BeingRestored),
             _ when role.IsStandby => throw new RoleException("this cluster is a standby; use `ctl standby promote`"),
             _ when isForced =>
                 new SetRole(role.Version, resuming with { Role = ClusterRole.Primary }) { StopsBackup = true },
@@ -46,7 +51,7 @@ internal static class RoleRequests
 
     public static RoleChange? Promote(RoleRecord role, StandbyProgress? progress, Promotion promotion)
     {
-        if (role is not { Role: ClusterRole.Primary or >= ClusterRole.Standby, Standby: { } standby })
+        if (role is not { Role: ClusterRole.Primary or >= ClusterRole.Standby, Standby: { Restore: null } standby })
             throw new RoleException("this cluster is not a standby, so it cannot be promoted");
         if (standby.Promotion is { IsDetached: true } && !promotion.IsDetached)
             throw new RoleException("this cluster has been promoted with --detach, so it cannot fence the primary");
@@ -65,15 +70,53 @@ internal static class RoleRequests
     {
         { Role: ClusterRole.Primary or ClusterRole.Resuming or ClusterRole.Demoting } => throw new RoleException(
             "this cluster is the primary, and a reseed deletes its data; run `ctl standby demote` first"),
+        { Role: ClusterRole.Restoring } => throw new RoleException(BeingRestored),
         { Role: ClusterRole.Standby, Standby: { } standby }
             when (standby.Source.Location, standby.Source.KeyFile) == (source.Location, source.KeyFile)
             && (standby.SourceCluster ?? sourceCluster) == sourceCluster => null,
         _ => new ReseedCluster(role.Version, source),
     };
 
-    /// <summary>Returns the id of the primary.</summary>
+    /// <param name="view">The cluster that is restored into.</param>
+    /// <param name="source">Has the present time.</param>
+    /// <param name="catalog">Its content.</param>
+    /// <param name="timeMs">The time to restore.</param>
+    /// <param name="restore">Is new.</param>
+    public static RoleChange? Restore(
+        MetaView view, BackupSettings source, ArchiveCatalog catalog, long timeMs, RestoreRecord restore)
+    {
+        if (view.Role.Standby?.Restore?.Id == restore.Id)
+            return null;
+        var obstacle = view.Role.Role != ClusterRole.Primary ? "this cluster is not a serving primary"
+            : catalog.Level > view.FinalizedLevel ? "the backup is of a newer release, or this cluster is not finalized"
+            : timeMs <= catalog.BeforeLevelMs ? "that time is before the last upgrade of the backup's cluster"
+            : !catalog.Contains(timeMs) ? $"{source.Location} does not contain {RestoreWindow.Format(timeMs)}"
+            : view.Changes.Definitions.Count > 0 ? "this cluster has change streams"
+            : view.Policy is { } policy && !PolicyDocument.TenantsOf(policy.Json).IsEmpty
+            ? "this cluster has tenants, whose quotas apply" : null;
+        var standby = new StandbyRecord(source)
+        {
+            SourceCluster = catalog.ClusterId,
+            Restore = restore,
+            Promotion = new(AllowsLoss: true, IsDetached: true)
+            {
+                TimeMs = timeMs,
+                VersionFloor = catalog.Versions.FloorAt(source.StartedMs),
+            },
+        };
+        return obstacle is not null ? throw new RoleException(obstacle)
+            : new SetRole(view.Role.Version, view.Role with { Role = ClusterRole.Restoring, Standby = standby });
+    }
+
+    /// <summary>The cluster still has its own shards, and serves them again.</summary>
+    public static SetRole AbandonRestore(RoleRecord role, string reason) => new(role.Version, role with
+    {
+        Role = ClusterRole.Primary,
+        Standby = role.Standby! with { Shards = [], Promotion = null, Refusal = reason },
+    });
+
     /// <exception cref="RepositoryException">A standby cannot follow the repository.</exception>
-    public static async Task<string> CheckSourceAsync(BackupSettings source, CancellationToken stop)
+    public static async Task<ArchiveCatalog> CheckSourceAsync(BackupSettings source, CancellationToken stop)
     {
         if (!Repository.IsAt(source.Location))
         {
@@ -82,8 +125,8 @@ internal static class RoleRequests
         }
         using var repository = Repository.Open(source.Location, source.KeyFile);
         var (catalog, _) = await repository.LoadAsync(stop);
-        // An older primary would keep serving after a promotion.
-        return Features.Standbys.IsEnabledAt(catalog.Level) ? catalog.ClusterId : throw new RepositoryException(
+        // An older primary would keep serving after a promotion, and has not archived all that its shards rely on.
+        return Features.Standbys.IsEnabledAt(catalog.Level) ? catalog : throw new RepositoryException(
             catalog.Sequence == 0 ? $"the backup in {source.Location} has not completed its first round; try again"
             : $"the primary of {source.Location} {CommandLevel.Requirement(Features.Standbys.Level)}");
     }

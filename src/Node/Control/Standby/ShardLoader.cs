@@ -42,8 +42,10 @@ internal sealed class ShardLoader(ArchiveView view, ReplayStores stores, long ti
             var directory = ReplicaIdentity.SeedDirectoryOf(shard.Id);
             try
             {
-                if (recipes.TryGetValue((shard.Timeline, shard.Source.Id), out var recipe))
-                    Loaded[shard.Id] = Reopen(directory) ?? await BuildAsync(recipe, directory, stop);
+                if (!recipes.TryGetValue((shard.Timeline, shard.Source.Id), out var recipe))
+                    continue;
+                Loaded[shard.Id] = await FinishSplitAsync(shard.Id, recipe, directory, stop)
+                    ?? Reopen(directory) ?? await BuildAsync(recipe, directory, stop);
             }
             catch (Exception failure) when (ReplayStores.IsLocal(failure))
             {
@@ -52,6 +54,34 @@ internal sealed class ShardLoader(ArchiveView view, ReplayStores stores, long ti
             }
         }
     }
+
+    /// <summary>Returns null unless an <see cref="EarlySplit"/> has filled the shard.</summary>
+    private async Task<ReplayedShard?> FinishSplitAsync(
+        int id, ShardRecipe recipe, string directory, CancellationToken stop)
+    {
+        if (_parents.Values.FirstOrDefault(each => each.Split?.Ids.Contains(id) == true) is not { } parent)
+            return null;
+        var isUsable = StartsFromParents(recipe);
+        if (isUsable)
+            await _replay.RunAsync([parent], stop);
+        if (!isUsable || parent is not { IsBroken: false, Replay.Shard.Lifecycle.IsSealed: true }
+            || parent.Split!.Finish(id, stop) is not { } store)
+        {
+            parent.Split = null;
+            return null;
+        }
+        var position = new ReplayPosition(recipe.Shard.Timeline, recipe.Id, Manifest: 0) { IsClosed = true };
+        var shard = new ReplayedShard(stores, directory, store, new(0, 0, [], 0), position);
+        shard.Replay.RememberDecisions(parent.Replay.Decisions, recipe.Shard.Bases[0].FromMs);
+        shard.Checkpoint();
+        return shard;
+    }
+
+    /// <summary>Whether this node has a parent of the shard, and the shard's log leads from there to the time.
+    /// </summary>
+    private bool StartsFromParents(ShardRecipe recipe) => recipe.Shard is { Bases: [var first, ..] } archived
+        && first.Parents.Any(id => _parents.ContainsKey((archived.Timeline, id)))
+        && archived.LastIndex(first) == archived.LastIndex(recipe.Base);
 
     private ReplayedShard? Reopen(string directory)
     {
@@ -70,10 +100,7 @@ internal sealed class ShardLoader(ArchiveView view, ReplayStores stores, long ti
     private async Task<ReplayedShard> BuildAsync(ShardRecipe recipe, string directory, CancellationToken stop)
     {
         stores.Delete(directory);
-        var (archived, first) = (recipe.Shard, recipe.Shard.Bases[0]);
-        var hasParent = first.Parents.Any(id => _parents.ContainsKey((archived.Timeline, id)))
-            && archived.LastIndex(first) == archived.LastIndex(recipe.Base);
-        var from = hasParent ? first : recipe.Base;
+        var (archived, from) = (recipe.Shard, StartsFromParents(recipe) ? recipe.Shard.Bases[0] : recipe.Base);
         var position = new ReplayPosition(archived.Timeline, recipe.Id, Manifest: 0);
         var shard = from.Snapshot is null
             ? await InheritAsync(archived, from, directory, position with { IsClosed = true }, stop)

@@ -19,7 +19,7 @@ internal sealed partial class StandbyFollower(MetadataAccess access, BackupSeams
     /// </summary>
     private const int RetryRoundsMax = 16;
 
-    private readonly ReplayStores _stores = new(access.Host, seams.RoundMs);
+    private readonly ReplayStores _stores = new(access.Host, seams);
     private readonly ArchiveReader _replaying = new(access.Host.Background, seams);
     private readonly ArchiveReader _loading = new(access.Host.Background, seams);
     private readonly SortedDictionary<int, Entry> _entries = [];
@@ -46,17 +46,26 @@ internal sealed partial class StandbyFollower(MetadataAccess access, BackupSeams
         var promotedMs = role.IsStandby ? role.Standby!.Promotion?.TimeMs ?? 0 : 0;
         if (nowMicros < _round.NextMicros && promotedMs == _round.PromotedMs)
             return;
-        _round = (nowMicros + (seams.RoundMicros / (role.Role == ClusterRole.Promoting ? 16 : 4)), promotedMs);
+        _round = (nowMicros + (seams.RoundMicros / (role.Role == ClusterRole.Standby ? 4 : 16)), promotedMs);
         StandbyShard[] placed = !role.IsStandby ? []
             : [.. role.Standby!.Shards.Where(shard => shard.Nodes.Contains(access.Host.Options.Node))];
-        foreach (var shard in placed)
-            _entries.TryAdd(shard.Id, new Entry(shard.Id));
-        var wanted = placed.Select(shard => shard.Id).ToHashSet();
+        var parent = role.Standby?.Upcoming is [var child, ..]
+            ? Array.Find(placed, shard => shard.Source.Holds(child.Source.FirstSlot)) : null;
+        StandbyShard[] upcoming = parent is null ? [] : [.. role.Standby!.Upcoming];
+        var wanted = placed.Concat(upcoming).Select(shard => shard.Id).ToHashSet();
+        foreach (var id in wanted)
+            _entries.TryAdd(id, new Entry(id));
+        // The stores of the children are about to be deleted.
+        foreach (var entry in _entries.Values)
+        {
+            if (entry is { IsLent: false, Shard.Split: { } split } && !wanted.IsSupersetOf(split.Ids))
+                entry.Shard.Split = null;
+        }
         if (_loading.IsBusy && !placed.Any(shard => _entries[shard.Id] is { IsLent: true, Shard: null }))
             access.Host.Background.Run(_cancelLoad!, static _ => { });
         var loaded = placed.Select(shard => _entries[shard.Id]).Where(each => each is { Shard: { }, IsLent: false });
         if (role.IsStandby && !_replaying.IsBusy)
-            Replay(role.Standby!, [.. loaded]);
+            Replay(role.Standby!, [.. loaded], parent is null ? null : _entries[parent.Id], upcoming);
         Entry[] former = [.. _entries.Values.Where(entry => !wanted.Contains(entry.Id) && !IsPromoted(entry.Id))];
         if (_loading.IsBusy || Array.Exists(former, entry => entry.IsLent))
             return;
@@ -96,14 +105,15 @@ internal sealed partial class StandbyFollower(MetadataAccess access, BackupSeams
     private bool IsPromoted(int id) => access.Meta.State.Shards.TryGetValue(id, out var shard)
         && shard.Replicas.Any(each => each.Node == access.Host.Options.Node && shard.Founders.Contains(each.ReplicaId));
 
-    private void Replay(StandbyRecord standby, Entry[] entries)
+    private void Replay(StandbyRecord standby, Entry[] entries, Entry? parent, StandbyShard[] upcoming)
     {
+        var children = Array.ConvertAll(entries.Contains(parent) ? upcoming : [], shard => _entries[shard.Id]);
         var (level, promotedMs) = (access.Meta.State.FinalizedLevel, standby.Promotion?.TimeMs ?? 0);
         var purge = promotedMs > 0 ? default : _purge;
-        Lend(entries, isLent: true);
+        Lend([.. entries, .. children], isLent: true);
         _replaying.Run(standby, ReplayAsync, () =>
         {
-            Lend(entries, isLent: false);
+            Lend([.. entries, .. children], isLent: false);
             foreach (var entry in entries)
                 Publish(entry, entry.Shard!.Report(entry.Id, promotedMs));
             foreach (var entry in entries.Where(entry => entry.IsOutdated))
@@ -113,12 +123,22 @@ internal sealed partial class StandbyFollower(MetadataAccess access, BackupSeams
         async Task ReplayAsync(ArchiveView view, CancellationToken stop)
         {
             var timeMs = promotedMs > 0 ? promotedMs : view.NewestMs(level);
-            if (!view.Contains(timeMs))
+            if (!view.Catalog.Contains(timeMs))
                 return;
             var replay = new ArchiveReplay(view, _stores, timeMs);
             await replay.RunAsync(entries.Select(entry => entry.Shard!), stop);
-            foreach (var entry in entries)
-                Maintain(entry, replay, timeMs, mustBeDurable: promotedMs > 0, purge);
+            // A store that only waits must not cost a thread each second.
+            foreach (var entry in promotedMs > 0 ? [] : entries)
+                Maintain(entry, replay, timeMs, mustBeDurable: false, purge);
+            if (children.Length > 0 && parent is { IsOutdated: false, Shard: { IsBroken: false } splitting })
+                await _stores.ForEachAsync([splitting], shard => shard.ContinueSplit(upcoming, stop));
+            await _stores.ForEachAsync(promotedMs > 0 ? entries : [], entry =>
+            {
+                Maintain(entry, replay, timeMs, mustBeDurable: true, purge);
+                if (standby.Restore is not null && entry is { IsOutdated: false, Shard: { } shard }
+                    && shard.UntilMs == timeMs)
+                    shard.Keys ??= KeyCounter.Count(shard.Store, _stores.WallMs);
+            });
         }
     }
 
@@ -170,7 +190,7 @@ internal sealed partial class StandbyFollower(MetadataAccess access, BackupSeams
         {
             var timeMs = promotedMs > 0 ? promotedMs : view.NewestMs(level);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, load.Token);
-            if (!view.Contains(timeMs))
+            if (!view.Catalog.Contains(timeMs))
                 return;
             loader = new ShardLoader(view, _stores, timeMs, parents.OfType<ReplayedShard>());
             await loader.RunAsync(missing, either.Token);

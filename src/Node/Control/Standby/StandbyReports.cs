@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Coordination.Questions;
 using ShardStore.Node.Shards.Replication;
 
@@ -28,7 +29,7 @@ public sealed record StandbyProgress(long StartedMs, long ArchivedMs, long Repla
 /// <summary>What a node of a standby has replayed. <paramref name="Problem"/> concerns all its shards.</summary>
 internal sealed record FollowerReport(ReplayReport[] Shards, string? Problem);
 
-/// <param name="Id">That of the <see cref="ClusterState.Metadata.StandbyShard"/>.</param>
+/// <param name="Id">That of the <see cref="StandbyShard"/>.</param>
 /// <param name="UntilMs">The time that the store has reached, or 0 if it is not loaded.</param>
 internal sealed record ReplayReport(int Id, long UntilMs)
 {
@@ -47,11 +48,15 @@ internal sealed record ReplayReport(int Id, long UntilMs)
 /// <param name="ContentHash">That of the store.</param>
 /// <param name="Prepared">The transactions that wait for their decisions.</param>
 /// <param name="Decisions">The transactions that this shard has recently decided to commit.</param>
-internal sealed record FinalState(ulong Index, long ClockMs, ulong ContentHash, long[] Prepared, long[] Decisions);
+internal sealed record FinalState(ulong Index, long ClockMs, ulong ContentHash, long[] Prepared, long[] Decisions)
+{
+    /// <summary>Is set for a restore.</summary>
+    public RestoredKeys? Keys { get; init; }
+}
 
 /// <summary>A replica on a node that rejects writes. <paramref name="IsQuiet"/> means that it leads, and has applied
 /// every write and every transaction that it has accepted.</summary>
-internal sealed record QuietReport(ReplicaReport Replica, bool IsQuiet);
+internal sealed record QuietReport(ReplicaReport Replica, bool IsQuiet, bool HasKeys);
 
 internal static class StandbyQuestions
 {
@@ -59,7 +64,7 @@ internal static class StandbyQuestions
     public static Question<StandbyProgress, FollowerReport> Report { get; } =
         Formats.Json<StandbyProgress, FollowerReport>(ControlKind.ReportStandby, () => StandbyJson.Default, true);
 
-    /// <summary>Is refused until the node has applied the demotion with this id.</summary>
+    /// <summary>Is refused until the node has applied the change with this <see cref="RoleRecord.QuietId"/>.</summary>
     public static Question<long, QuietReport[]> Quiet { get; } =
         Formats.Json<long, QuietReport[]>(ControlKind.ReportQuiet, () => StandbyJson.Default, isLarge: true);
 }

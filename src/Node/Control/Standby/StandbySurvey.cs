@@ -14,9 +14,16 @@ internal sealed class StandbySurvey(MetadataAccess access, long startedMs)
     /// <summary>The part of the progress that comes from the repository.</summary>
     public StandbyProgress Archive { get; set; } = new(startedMs, 0, 0);
 
+    /// <summary>That of the last summary that was sent.</summary>
+    public string? Problem { get; private set; }
+
     public ReplayReport? Find(int node, int shard) => _reports.GetValueOrDefault(node).Shards?.GetValueOrDefault(shard);
 
     public bool IsAnswering(int node) => _reports.ContainsKey(node);
+
+    /// <summary>Null while no node has loaded the shard.</summary>
+    public long? BytesOf(StandbyShard shard) =>
+        ReportsOf(shard).Where(each => each.Report.UntilMs > 0).Max(each => (long?)each.Report.Bytes);
 
     public long FurthestMs(StandbyRecord standby) =>
         standby.Shards.SelectMany(ReportsOf).Max(each => (long?)each.Report.UntilMs) ?? 0;
@@ -27,6 +34,7 @@ internal sealed class StandbySurvey(MetadataAccess access, long startedMs)
             return;
         _nextMicros = nowMicros + (pauseMicros / 2);
         var progress = Summarize(standby);
+        Problem = progress.Problem;
         foreach (var node in access.Routing.Map.Nodes.Select(node => node.Number).Where(_asking.Add))
         {
             access.Questions.Ask(node, StandbyQuestions.Report, progress, answer =>

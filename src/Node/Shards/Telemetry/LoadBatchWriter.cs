@@ -69,5 +69,17 @@ internal sealed record LoadBlock
 
     public long EndBucket => FirstBucket + Buckets;
 
+    /// <summary>A block with one series.</summary>
+    public static LoadBlock Of(SeriesKey key, int widthSeconds, long firstBucket, LoadCode[] codes) => new()
+    {
+        Kind = key.Kind,
+        Metric = key.Metric,
+        WidthSeconds = widthSeconds,
+        FirstBucket = firstBucket,
+        Buckets = codes.Length,
+        Ids = [key.Id],
+        Codes = codes,
+    };
+
     public ReadOnlySpan<LoadCode> Row(int index) => Codes.AsSpan(index * Buckets, Buckets);
 }

@@ -32,6 +32,7 @@ namespace ShardStore.Node.Interfaces.Admin.Contracts;
 [JsonSerializable(typeof(PromotionRequest))]
 [JsonSerializable(typeof(ResumeRequest))]
 [JsonSerializable(typeof(ReseedRequest))]
+[JsonSerializable(typeof(RestoreRequest))]
 [JsonSerializable(typeof(RecoveryView))]
 [JsonSerializable(typeof(RecoveryRequest))]
 [JsonSerializable(typeof(SettingsView))]

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace ShardStore.Node.Interfaces.Admin.Contracts;
 
 /// <summary>GET /api/v1/standby: the role of the cluster.</summary>
-/// <param name="Role">primary, demoting, demoted, resuming, fenced, seeding, standby or promoting.</param>
+/// <param name="Role">primary, demoting, demoted, resuming, fenced, seeding, standby, promoting or restoring.</param>
 /// <param name="UnixMs">The time on the node that answers.</param>
 public sealed record StandbyView(string Role, long UnixMs)
 {
@@ -34,11 +34,39 @@ public sealed record StandbyView(string Role, long UnixMs)
 
     public int? ReplicasWanted { get; init; }
 
-    /// <summary>Why the last promotion was rejected.</summary>
+    /// <summary>What the nodes of a standby need together for the primary's highest forecast load.</summary>
+    public double? CoresNeeded { get; init; }
+
+    /// <summary>What they have.</summary>
+    public double? Cores { get; init; }
+
+    /// <summary>That of the last restore that the nodes have begun.</summary>
+    public string? RestoreId { get; init; }
+
+    /// <summary>Is set once that restore is complete.</summary>
+    public RestoredView? Restored { get; init; }
+
+    /// <summary>Why the last promotion was rejected, or the restore was abandoned.</summary>
     public string? Refusal { get; init; }
 
     public string? Problem { get; init; }
 }
+
+/// <summary>What the nodes have restored.</summary>
+/// <param name="Keys">Those that have not expired.</param>
+/// <param name="ExpiredKeys">The others, which the cluster deletes.</param>
+/// <param name="Bytes">The size of the records.</param>
+public sealed record RestoredView(long Keys, long ExpiredKeys, long Bytes);
+
+/// <summary>POST /api/v1/restores. The paths are those on the nodes.</summary>
+/// <param name="Id">Up to 32 letters and digits. A request with the id of the last restore changes nothing.</param>
+/// <param name="Location">The repository.</param>
+/// <param name="ClusterId">The cluster whose backup it must contain.</param>
+/// <param name="AtUnixMs">The time to restore.</param>
+/// <param name="KeyFile">The key of an encrypted repository.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+public sealed record RestoreRequest(
+    string Id, string Location, string ClusterId, long AtUnixMs, string? KeyFile = null);
 
 /// <summary>POST /api/v1/standby/promote.</summary>
 /// <param name="AllowsDataLoss">The primary need not have been demoted.</param>

@@ -18,16 +18,16 @@ internal sealed class ImportEndpoints(AdminContext context)
         var reading = await context.ReadAsync(http.RequestAborted);
         var loads = context.Source.Loads;
         var measure = MeasureOf(given.Metric);
-        var import = new LoadImport(loads, measure, reading.UnixMs);
+        var import = new LoadImport(loads, reading.UnixMs);
         CheckGrid(given, loads, reading.UnixMs);
         CheckShards(given, reading);
         CheckSlots(given, measure);
         var first = given.StartUnixMs / (given.StepSeconds * 1000L);
         foreach (var row in given.Shards)
-            import.Add(row.Shard, first, row.Values);
-        var slots = new LoadImport(loads, measure, reading.UnixMs) { Kind = SeriesKind.Slots };
+            import.Add(new MeasureKey(SeriesKind.Shard, row.Shard, measure), first, CodesOf(row.Values));
+        var slots = new LoadImport(loads, reading.UnixMs);
         foreach (var row in Features.SlotHistory.IsEnabledAt(reading.View.Level) ? given.Slots ?? [] : [])
-            slots.Add(IdOf(row), first, row.Values);
+            slots.Add(new MeasureKey(SeriesKind.Slots, IdOf(row), measure), first, CodesOf(row.Values));
         foreach (var batch in slots.Batches().Concat(import.Batches()))
             AdminContext.Check(await ProposeAsync(batch, http.RequestAborted));
         await context.SeenAsync(_ => import.IsSeen(), http.RequestAborted);
@@ -37,6 +37,9 @@ internal sealed class ImportEndpoints(AdminContext context)
 
     private Task<MetaResult> ProposeAsync(byte[] batch, CancellationToken cancellation) =>
         context.Source.ProposeAsync(new AppendHistory(batch) { IsImport = true }, cancellation);
+
+    private static LoadCode[] CodesOf(IReadOnlyList<double?> values) =>
+        [.. values.Select(value => LoadCode.Of(value ?? double.NaN))];
 
     private static LoadMeasure MeasureOf(string name) =>
         LoadMeasure.OfShards.FirstOrDefault(measure => measure.Name == name)

@@ -10,7 +10,7 @@ internal static class StandbyViews
     public static StandbyView Of(ClusterReading reading)
     {
         var role = reading.View.Role;
-        var isSeeding = role is { IsStandby: true, Standby.IsSeeded: false };
+        var isSeeding = role is { Role: ClusterRole.Standby, Standby.IsSeeded: false };
         var view = new StandbyView(isSeeding ? "seeding" : Words.Camel($"{role.Role}"), reading.UnixMs)
         {
             IsServing = role.Role == ClusterRole.Primary && reading.Roles?.ClosedBecause is null
@@ -18,6 +18,8 @@ internal static class StandbyViews
         };
         return role switch
         {
+            { Role: ClusterRole.Primary or ClusterRole.Restoring, Standby: { Restore: not null } restoring } =>
+                OfRestore(view, reading, restoring),
             { IsStandby: true } => OfStandby(view, reading, role.Standby!),
             { Role: ClusterRole.Primary, Standby: { Promotion: { } promotion } former } => view with
             {
@@ -43,7 +45,7 @@ internal static class StandbyViews
                 Limit = ContinuousBackup.AgeMsMax / 1000.0,
             };
         }
-        else if (reading.View.Role.IsStandby && view.Problem is { } problem)
+        else if (view.RestoreId is null && reading.View.Role.IsStandby && view.Problem is { } problem)
         {
             yield return New("standbyFailing", "warning", problem);
         }
@@ -72,7 +74,27 @@ internal static class StandbyViews
             IsLossless = progress?.IsFinal == true,
             ReplicasLoaded = progress?.Loaded ?? 0,
             ReplicasWanted = standby.Shards.Sum(shard => shard.Nodes.Length),
+            CoresNeeded = standby.PeakCores > 0 ? standby.PeakCores : null,
+            Cores = reading.View.Nodes.Where(node => !node.Draining).Sum(node => node.CapacityCores),
             Refusal = standby.Refusal,
+            Problem = progress?.Problem,
+        };
+    }
+
+    private static StandbyView OfRestore(StandbyView view, ClusterReading reading, StandbyRecord standby)
+    {
+        view = view with
+        {
+            RestoreId = standby.Restore!.Id,
+            Restored = standby.Restore.Result is { } keys ? new(keys.Keys, keys.Expired, keys.Bytes) : null,
+            Refusal = standby.Refusal,
+        };
+        var progress = reading.Roles?.ProgressOf(standby);
+        return reading.View.Role.Role == ClusterRole.Primary ? view : view with
+        {
+            Location = standby.Source.Location,
+            ReplicasLoaded = progress?.Loaded ?? 0,
+            ReplicasWanted = standby.Shards.Sum(shard => shard.Nodes.Length),
             Problem = progress?.Problem,
         };
     }

@@ -28,6 +28,9 @@ async function showStandby() {
       ['Replayed', colored(standby.isBehind ? 'error' : '', ago(standby.replayedUnixMs))],
       ['Verified', ago(standby.verifiedUnixMs)],
       ['Replicas loaded', `${standby.replicasLoaded} of ${standby.replicasWanted}`],
+      ['Cores for the primary’s peak', standby.coresNeeded == null ? 'not known' : colored(
+        standby.coresNeeded > (standby.cores ?? 0) ? 'warning' : '',
+        `${standby.coresNeeded.toFixed(1)} of ${standby.cores?.toFixed(1)}`)],
     ]),
     standby.location ? element('pre', {}, standby.location) : null);
 }

@@ -1,0 +1,100 @@
+using ShardStore.Cli.Ctl;
+using ShardStore.Cli.Settings;
+using ShardStore.Node.Interfaces.Admin;
+using ShardStore.Node.Interfaces.Admin.Contracts;
+
+namespace ShardStore.Cli.Backup.Continuous;
+
+/// <summary>Lets the nodes of an empty cluster load their shards from a repository themselves, in parallel. If they
+/// cannot, the cluster stays empty, and the keys can be sent to it instead.</summary>
+/// <param name="options">Those of the restore.</param>
+/// <param name="id">Identifies this restore in the cluster.</param>
+/// <param name="progress">Receives the reason if the nodes cannot do it.</param>
+internal sealed class NodeRestore(RestoreOptions options, string id, WorkProgress progress)
+{
+    private static readonly TimeSpan s_requestTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan s_retryPatience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan s_cancelTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Only a whole backup can replace the shards of a cluster.</summary>
+    public static bool Suits(RestoreOptions options) =>
+        options is { Match: null, Exclusions: null, Merge: false, IsDryRun: false, Verify: false };
+
+    /// <summary>Returns null if the nodes have not restored the backup.</summary>
+    public Task<RestoredView?> RunAsync(IRestoreSource source, CancellationToken stop)
+    {
+        var request = new RestoreRequest(
+            id, ContinuousBackupSettings.LocationOf(options.From.Path), source.ClusterId,
+            source.Time.ToUnixTimeMilliseconds(), options.From.KeyFile is { } key ? Path.GetFullPath(key) : null);
+        return FollowAsync(
+            (client, token) => client.PostAsync("restores", request, AdminJson.Default.RestoreRequest, token), stop);
+    }
+
+    /// <summary>The same for a restore that an earlier process has started.</summary>
+    public Task<RestoredView?> ResumeAsync(CancellationToken stop) => FollowAsync(GetAsync, stop);
+
+    private static Task<string> GetAsync(AdminClient client, CancellationToken stop) =>
+        client.GetAsync("standby", stop);
+
+    private static async Task<StandbyView> SendAsync(
+        AdminClient client, Func<AdminClient, CancellationToken, Task<string>> send, CancellationToken stop) =>
+        client.Parse(
+            await PostponedRequests.RepeatAsync(token => send(client, token), s_retryPatience, stop),
+            AdminJson.Default.StandbyView);
+
+    private async Task<RestoredView?> FollowAsync(
+        Func<AdminClient, CancellationToken, Task<string>> begin, CancellationToken stop)
+    {
+        using var client = new AdminClient(options.Admin, s_requestTimeout);
+        try
+        {
+            StandbyView view;
+            try
+            {
+                view = await SendAsync(client, begin, stop);
+            }
+            catch (AdminProblemException refusal) when (refusal.IsFinal)
+            {
+                return Decline(refusal.Message);
+            }
+            return await WaitAsync(client, view, stop);
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            await CancelAsync(client);
+            throw;
+        }
+    }
+
+    private async Task<RestoredView?> WaitAsync(AdminClient client, StandbyView view, CancellationToken stop)
+    {
+        for (var loaded = -1; view.RestoreId == id && (view.Restored is null ? view.Refusal is null : !view.IsServing);)
+        {
+            if (view is { ReplicasWanted: > 0, ReplicasLoaded: { } now } && now != loaded)
+                progress.Say($"the nodes have loaded {loaded = now} of {view.ReplicasWanted} replicas");
+            await Task.Delay(s_poll, stop);
+            view = await SendAsync(client, GetAsync, stop);
+        }
+        return view.RestoreId != id ? null : view.Restored ?? Decline(view.Refusal!);
+    }
+
+    private RestoredView? Decline(string reason)
+    {
+        progress.Say($"the nodes cannot load the backup themselves, so this program sends the keys: {reason}");
+        return null;
+    }
+
+    private async Task CancelAsync(AdminClient client)
+    {
+        using var limit = new CancellationTokenSource(s_cancelTimeout);
+        try
+        {
+            await client.DeleteAsync($"restores/{id}", limit.Token);
+        }
+        catch (Exception failure) when (failure is AdminProblemException or OperationCanceledException)
+        {
+            progress.Say("the nodes may still complete the restore; run it with --resume to wait for that");
+        }
+    }
+}

@@ -1,0 +1,58 @@
+using System.Collections.Immutable;
+using System.Numerics.Tensors;
+using System.Text.Json.Nodes;
+using ShardStore.Balancer;
+using ShardStore.Engine;
+using ShardStore.Node.ClusterState.Metadata;
+using ShardStore.Node.Control.Archive;
+using ShardStore.Node.Control.Balancing;
+
+namespace ShardStore.Node.Control.Standby;
+
+/// <summary>The primary's expected load, for the shards and the replica count of a standby. Immutable.</summary>
+/// <param name="archived">Null until the primary has archived any.</param>
+internal sealed class PrimaryLoad(ArchivedLoad? archived)
+{
+    private readonly Dictionary<int, ShardCores> _shards =
+        (archived?.Shards ?? []).ToDictionary(shard => shard.Range.Id);
+
+    /// <summary>A shard that has just been split or merged gets the load of its slots as if it were even.</summary>
+    public ShardCores Of(ShardRange range)
+    {
+        if (_shards.TryGetValue(range.Id, out var known))
+            return known;
+        var cores = ShardCores.Idle(range);
+        foreach (var (other, leader, follower) in _shards.Values)
+        {
+            var share = SlotsInBoth(range, other) / (float)SlotsInBoth(other, other);
+            TensorPrimitives.MultiplyAdd(leader, share, cores.Leader, cores.Leader);
+            TensorPrimitives.MultiplyAdd(follower, share, cores.Follower, cores.Follower);
+        }
+        return cores;
+    }
+
+    /// <summary>The <see cref="ScaleOutlook.PeakCores"/> of a cluster with so many replicas.</summary>
+    public double? PeakCores(int replicas) => archived is not { PeakCores: { } cores } ? null
+        : Peak(archived.ReplicaCount) is > 0 and var own ? cores * Peak(replicas) / own : cores;
+
+    /// <summary>The load profiles for a policy of the standby, or null if they are not known.</summary>
+    public JsonArray? ProfilesFor(ImmutableArray<StandbyShard> shards)
+    {
+        if (archived?.Profiles is not { } json)
+            return null;
+        var profiles = PolicyDocument.ReadObject(json)["profiles"]!.AsArray();
+        foreach (var profile in profiles.Where(profile => profile!["shards"] is JsonArray { Count: > 0 }))
+        {
+            var ranges = profile!["shards"]!.AsArray().Select(id => _shards[(int)id!].Range);
+            var named = shards.Where(shard => ranges.Any(range => SlotsInBoth(range, shard.Source) > 0));
+            profile["shards"] = new JsonArray([.. named.Select(shard => JsonValue.Create(shard.Id))]);
+        }
+        return profiles;
+    }
+
+    private static int SlotsInBoth(ShardRange one, ShardRange other) =>
+        Math.Max(0, Math.Min(one.LastSlot, other.LastSlot) - Math.Max(one.FirstSlot, other.FirstSlot) + 1);
+
+    private float Peak(int replicas) => _shards.Values.Select(shard => shard.Total(replicas))
+        .Aggregate((sum, shard) => [.. sum.Zip(shard, (one, other) => one + other)]).Max();
+}
