@@ -177,7 +177,8 @@ internal static class StandbyCommand
             screen.Say($"Archived: {TimeOf(view.ArchivedUnixMs)}");
             screen.Say($"Replayed: {TimeOf(view.ReplayedUnixMs)}");
             screen.Say($"Verified: {TimeOf(view.VerifiedUnixMs)}");
-            screen.Say($"Replicas: {view.ReplicasLoaded} of {wanted} are loaded");
+            screen.Say($"Replicas: {view.ReplicasLoaded} of {wanted} are loaded"
+                + (view.Role == "seeding" ? $", and {Quantity.Bytes(view.BytesRead ?? 0)} have been read" : ""));
             if (view.CoresNeeded is { } needed)
                 screen.Say($"Capacity: the primary's forecast peak needs {needed:0.0} of {view.Cores:0.0} cores");
             if (view.IsLossless == true)

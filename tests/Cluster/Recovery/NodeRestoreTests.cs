@@ -8,7 +8,7 @@ namespace ShardStore.Cluster.Tests.Recovery;
 [Trait("Category", Categories.Slow)]
 public sealed class NodeRestoreTests
 {
-    private const string ByNodes = "the nodes have loaded";
+    private const string ByNodes = "the nodes are loading";
 
     private static readonly ClusterShape s_shape =
         new() { Nodes = 1, Replicas = 1, Shards = 2, Loops = 1, HasStandalonePorts = true };

@@ -119,6 +119,43 @@ public sealed class StandbyTests
     }
 
     [Fact]
+    public void A_different_content_hash_names_the_shard_and_prevents_a_promotion()
+    {
+        var play = new StandbyPlay(_world, withFaults: false);
+        play.Primary.Client.Stop();
+        play.Run(5_000_000);
+        foreach (var node in play.Primary.Cluster.Nodes)
+            node.Retire("the site is lost");
+        using var repository = play.Primary.Bucket.Open(node: null);
+        var catalog = play.Primary.Catalog;
+        var shard = catalog.Shards.MaxBy(each => each.Index)!;
+        var other = shard.Bases[^1] with { Index = shard.Index, FromMs = catalog.NewestMs(), ContentHash = 1 };
+        var manifest = new ArchiveManifest(0, catalog.Versions) { Snapshots = [new(shard.Range, other, 0, false)] };
+
+        Assert.NotNull(Now(repository.TryAppendAsync(catalog, manifest, notes: null, default)));
+
+        play.Standby.Await("report it", () => play.Standby.Progress?.Obstacle is not null);
+        Assert.Contains($"shard {shard.Range.Id}: the content hash", play.Standby.Progress!.Obstacle);
+        play.Standby.Ask(StandbyPlay.Promotion(allowsLoss: true));
+        play.Run(20_000_000);
+        Assert.False(play.Standby.HasOpenGate);
+    }
+
+    [Fact]
+    public void The_backup_continues_in_the_first_round_of_a_new_controller()
+    {
+        var primary = new StandbyPlay(_world, withFaults: false).Primary;
+        var (before, controller) = (primary.Catalog, primary.Cluster.Alive.First(node => node.Core!.Meta.IsLeader));
+        controller.Retire("killed");
+        primary.Await("elect a controller", () => primary.Cluster.Alive.Any(node => node.Core!.Meta.IsLeader));
+        var electedMicros = _world.NowMicros;
+
+        primary.Await("continue", () => primary.Catalog.Writer != before.Writer);
+
+        Assert.InRange(_world.NowMicros - electedMicros, 0, 1000 * Site.RoundMs);
+    }
+
+    [Fact]
     public void A_standby_stays_before_a_newer_command_level_and_can_be_promoted_to_that_time()
     {
         var play = new StandbyPlay(_world, withFaults: false) { Standby = { IsCutOff = true } };

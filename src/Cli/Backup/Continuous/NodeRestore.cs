@@ -69,10 +69,14 @@ internal sealed class NodeRestore(RestoreOptions options, string id, WorkProgres
 
     private async Task<RestoredView?> WaitAsync(AdminClient client, StandbyView view, CancellationToken stop)
     {
-        for (var loaded = -1; view.RestoreId == id && (view.Restored is null ? view.Refusal is null : !view.IsServing);)
+        if (view.Role == "restoring")
+            progress.Say("the nodes are loading the backup, and reject requests until they are done");
+        progress.Begin("loading", totalBytes: 0);
+        var read = view.BytesRead;
+        while (view.RestoreId == id && (view.Restored is null ? view.Refusal is null : !view.IsServing))
         {
-            if (view is { ReplicasWanted: > 0, ReplicasLoaded: { } now } && now != loaded)
-                progress.Say($"the nodes have loaded {loaded = now} of {view.ReplicasWanted} replicas");
+            progress.Add(Math.Max(0, view.BytesRead - read ?? 0));
+            read = view.BytesRead;
             await Task.Delay(s_poll, stop);
             view = await SendAsync(client, GetAsync, stop);
         }

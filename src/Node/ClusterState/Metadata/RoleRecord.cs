@@ -46,6 +46,11 @@ public sealed record RoleRecord(ClusterRole Role)
     [JsonIgnore]
     public bool IsStandby => Role is ClusterRole.Standby or ClusterRole.Promoting or ClusterRole.Restoring;
 
+    /// <summary>How often in a round of the backup a standby looks at the repository. Each step of a promotion or a
+    /// split waits for the next look.</summary>
+    [JsonIgnore]
+    public int LooksPerRound => Role == ClusterRole.Standby && Standby!.Upcoming.IsEmpty ? 4 : 16;
+
     /// <summary>Identifies the change that waits for the cluster's last writes, if there is one.</summary>
     [JsonIgnore]
     public long? QuietId =>

@@ -28,6 +28,10 @@ internal enum ArchiveStage
 internal sealed partial class ArchiveCoordinator(
     MetadataAccess access, ArchiveCalls calls, BackupSeams seams, ClusterRecord cluster, Action<string?> announce)
 {
+    /// <summary>After so much log, the next round comes in half the time. A standby needs seconds to replay a large
+    /// round, which adds to its lag.</summary>
+    private const long BusyRoundBytes = 4 << 20;
+
     private readonly BackupSettings _settings = cluster.Backup!;
     private readonly RepositorySession _session = new(access.Host.Background, seams, cluster.Backup!);
     private readonly WriterTurn _turn = new(seams.RoundMs);
@@ -42,6 +46,9 @@ internal sealed partial class ArchiveCoordinator(
 
     /// <summary>Null unless this controller is the repository's writer, and <see cref="Catalog"/> is current.</summary>
     private ArchivePlanner? _planner;
+
+    /// <inheritdoc cref="ArchiveSurvey.Predecessor"/>
+    public long Predecessor { get; init; }
 
     public ArchiveStage Stage { get; private set; } = ArchiveStage.Resting;
 
@@ -150,6 +157,7 @@ internal sealed partial class ArchiveCoordinator(
             replicas.ToLookup(replica => replica.Shard))
         {
             LagMs = Math.Clamp(endMs - (replicas.Min(each => (long?)each.WallMs) ?? 0), 0, ClusterClock.AgreementMs),
+            Predecessor = Predecessor,
         };
     }
 
@@ -225,6 +233,8 @@ internal sealed partial class ArchiveCoordinator(
                 DeleteUnused(next);
             if (next is null || manifest.Successions.Length > 0 || finished.Count > orderCount)
                 _nextRoundMicros = 0;
+            else if (manifest.Segments.Sum(segment => segment.Spans.Sum(span => span.Bytes)) >= BusyRoundBytes)
+                _nextRoundMicros -= seams.RoundMicros / 2;
             EndRound(problem ?? _deletion.Problem);
         });
 

@@ -14,6 +14,9 @@ internal sealed record ArchiveSurvey(
 
     /// <summary>How far the slowest node's clock may be behind the controller's.</summary>
     public long LagMs { get; init; }
+
+    /// <summary>The process of the last controller that this node has heard from since it started, or 0.</summary>
+    public long Predecessor { get; init; }
 }
 
 /// <summary>Decides what the nodes upload, and up to which time the repository is then complete.

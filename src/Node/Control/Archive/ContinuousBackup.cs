@@ -21,6 +21,10 @@ public sealed record ArchiveProgress(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Demotion? Demotion { get; init; }
 
+    /// <summary>The <see cref="ArchiveManifest.Writer"/> of the controller that reports this.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long Reporter { get; init; }
+
     public bool IsBehind(long nowMs) => HasDiverged || AgeMs(nowMs) > ContinuousBackup.AgeMsMax;
 
     /// <summary>Counts from the start of the backup until a time is restorable.</summary>
@@ -98,7 +102,10 @@ public sealed partial class ContinuousBackup
         }
         if (cluster is not { Backup: { } settings })
             return;
-        _coordinator ??= new(_access, _calls, _seams, cluster, problem => Announce(settings, problem));
+        _coordinator ??= new(_access, _calls, _seams, cluster, problem => Announce(settings, problem))
+        {
+            Predecessor = _progress!.Reporter,
+        };
         _coordinator.BeginRound(nowMicros);
     }
 
@@ -144,6 +151,7 @@ public sealed partial class ContinuousBackup
                 Problem = problem,
                 HasDiverged = hasDiverged,
                 Demotion = catalog?.Demotion,
+                Reporter = catalog?.Level > 0 ? _calls.Process : 0,
             },
             progress => _access.Questions.Gather(_calls.Nodes, ArchiveCalls.Announce, progress, _ => { }),
             failure => LogProblem(_seams.Logger, failure.Message));

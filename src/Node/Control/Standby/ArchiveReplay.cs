@@ -97,7 +97,7 @@ internal sealed class ArchiveReplay(ArchiveView view, ReplayStores stores, long 
     {
         while (run.NextToRead <= Math.Min(span.Last, run.LastIndex) && _runs.ContainsKey(run.Shard.Source))
         {
-            var record = await ArchiveRecord.ReadAsync(reader);
+            var record = await stores.ReadAsync(reader);
             if (record.Shard != span.Shard || record.Number != run.NextToRead)
                 continue;
             run.Unapplied.Add((record.Payload, manifest));

@@ -11,6 +11,7 @@ namespace ShardStore.Node.Control.Standby;
 internal sealed class ReplayStores(ReplicaHost host, BackupSeams seams)
 {
     private readonly ConcurrentDictionary<string, IKeyValueStore> _open = [];
+    private long _bytesRead;
 
     public IStoreEngine Engine => host.Stores;
 
@@ -24,9 +25,19 @@ internal sealed class ReplayStores(ReplicaHost host, BackupSeams seams)
 
     public long WallMs => host.Clock.WallMs;
 
+    /// <summary>What this process has read from the repository's snapshots and log.</summary>
+    public long BytesRead => Interlocked.Read(ref _bytesRead);
+
     /// <summary>Such a failure concerns one shard or object, and the other shards continue.</summary>
     public static bool IsLocal(Exception failure) =>
         failure is IOException or StorageCorruptException or InvalidDataException;
+
+    public async ValueTask<ArchiveRecord> ReadAsync(BlobReader reader)
+    {
+        var record = await ArchiveRecord.ReadAsync(reader);
+        Interlocked.Add(ref _bytesRead, record.Payload.Length);
+        return record;
+    }
 
     /// <summary>Works on several stores at once. That often waits for the disk, so it has threads of its own.</summary>
     public Task ForEachAsync<T>(T[] shards, Action<T> work)

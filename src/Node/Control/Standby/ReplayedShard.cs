@@ -208,7 +208,7 @@ internal sealed class ReplayedShard
             Checkpoint();
     }
 
-    /// <summary>Fills the children for a quarter of a round, during which the other shards wait.</summary>
+    /// <summary>Fills the children for an eighth of a round, during which the other shards wait.</summary>
     public void ContinueSplit(StandbyShard[] children, CancellationToken stop)
     {
         if (Split is not { IsUsable: true })
@@ -216,7 +216,7 @@ internal sealed class ReplayedShard
             Split = null;
             Split = EarlySplit.TryBegin(_stores, Replay.Shard, children);
         }
-        Split?.Continue(scanMs: _stores.RoundMs / 4, stop);
+        Split?.Continue(scanMs: _stores.RoundMs / 8, stop);
     }
 
     /// <summary>Takes the next steps of a purge, once the primary's deletions up to its start have been replayed.

@@ -117,7 +117,7 @@ internal sealed class ShardLoader(ArchiveView view, ReplayStores stores, long ti
         {
             for (var reader = new BlobReader(view.Repository, from.Snapshot, stop); !reader.IsAtEnd;)
             {
-                var chunk = await ArchiveRecord.ReadAsync(reader);
+                var chunk = await stores.ReadAsync(reader);
                 stores.RequireRoom(receiver.DiskBytesOf(chunk.Payload.Span), DiskUse.Copy);
                 receiver.WriteChunk((int)chunk.Number, chunk.Payload.Span);
             }

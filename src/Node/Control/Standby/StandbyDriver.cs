@@ -49,7 +49,7 @@ internal sealed class StandbyDriver
 
     public void Tick(long nowMicros, RoleRecord role)
     {
-        var pauseMicros = _seams.RoundMicros / (role.Role == ClusterRole.Standby ? 4 : 16);
+        var pauseMicros = _seams.RoundMicros / role.LooksPerRound;
         _survey.Tick(nowMicros, pauseMicros, role.Standby!);
         if (role.Role == ClusterRole.Restoring)
             _restore.Tick(nowMicros, role, _survey.Problem);

@@ -25,7 +25,7 @@ internal sealed partial class StandbyFollower(MetadataAccess access, BackupSeams
     private readonly SortedDictionary<int, Entry> _entries = [];
     private readonly Queue<Action> _handovers = new();
     private Action? _cancelLoad;
-    private (long NextMicros, long PromotedMs) _round;
+    private (long NextMicros, long Version) _round;
     private (long Id, long BeganMs) _purge;
 
     /// <summary>Before the loop runs: keeps a directory of an earlier process until the metadata says whether it is
@@ -35,7 +35,7 @@ internal sealed partial class StandbyFollower(MetadataAccess access, BackupSeams
         && !access.Host.Unopened.Contains((ulong)id) && _entries.TryAdd(id, new Entry(id));
 
     public FollowerReport Report() => new(
-        [.. _entries.Values.Select(entry => entry.Report)], _replaying.Problem ?? _loading.Problem);
+        [.. _entries.Values.Select(entry => entry.Report)], _replaying.Problem ?? _loading.Problem, _stores.BytesRead);
 
     public void Tick(long nowMicros, RoleRecord role)
     {
@@ -43,10 +43,9 @@ internal sealed partial class StandbyFollower(MetadataAccess access, BackupSeams
             return;
         for (var left = _handovers.Count; left > 0; left--)
             _handovers.Dequeue()();
-        var promotedMs = role.IsStandby ? role.Standby!.Promotion?.TimeMs ?? 0 : 0;
-        if (nowMicros < _round.NextMicros && promotedMs == _round.PromotedMs)
+        if (nowMicros < _round.NextMicros && role.Version == _round.Version)
             return;
-        _round = (nowMicros + (seams.RoundMicros / (role.Role == ClusterRole.Standby ? 4 : 16)), promotedMs);
+        _round = (nowMicros + (seams.RoundMicros / role.LooksPerRound), role.Version);
         StandbyShard[] placed = !role.IsStandby ? []
             : [.. role.Standby!.Shards.Where(shard => shard.Nodes.Contains(access.Host.Options.Node))];
         var parent = role.Standby?.Upcoming is [var child, ..]
@@ -67,8 +66,14 @@ internal sealed partial class StandbyFollower(MetadataAccess access, BackupSeams
         if (role.IsStandby && !_replaying.IsBusy)
             Replay(role.Standby!, [.. loaded], parent is null ? null : _entries[parent.Id], upcoming);
         Entry[] former = [.. _entries.Values.Where(entry => !wanted.Contains(entry.Id) && !IsPromoted(entry.Id))];
-        if (_loading.IsBusy || Array.Exists(former, entry => entry.IsLent))
+        if (_loading.IsBusy)
             return;
+        if (Array.Exists(former, entry => entry.IsLent))
+        {
+            // The children of a split wait for their parent.
+            _round.NextMicros = nowMicros + (seams.RoundMicros / 32);
+            return;
+        }
         var missing = Array.FindAll(placed, shard => _entries[shard.Id] is { Shard: null, IsLent: false } entry
             && nowMicros >= entry.RetryMicros);
         if (missing.Length > 0)

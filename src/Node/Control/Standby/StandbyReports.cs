@@ -20,6 +20,9 @@ public sealed record StandbyProgress(long StartedMs, long ArchivedMs, long Repla
     /// <summary>The number of replicas that the nodes have loaded.</summary>
     public int Loaded { get; init; }
 
+    /// <summary>What the nodes have read from the repository since they started.</summary>
+    public long BytesRead { get; init; }
+
     /// <summary>A problem of a shard that no node can replay any further.</summary>
     public string? Obstacle { get; init; }
 
@@ -27,7 +30,7 @@ public sealed record StandbyProgress(long StartedMs, long ArchivedMs, long Repla
 }
 
 /// <summary>What a node of a standby has replayed. <paramref name="Problem"/> concerns all its shards.</summary>
-internal sealed record FollowerReport(ReplayReport[] Shards, string? Problem);
+internal sealed record FollowerReport(ReplayReport[] Shards, string? Problem, long BytesRead);
 
 /// <param name="Id">That of the <see cref="StandbyShard"/>.</param>
 /// <param name="UntilMs">The time that the store has reached, or 0 if it is not loaded.</param>

@@ -7,7 +7,7 @@ namespace ShardStore.Node.Control.Standby;
 /// does not hold up the others. Owned by the controller's first loop.</summary>
 internal sealed class StandbySurvey(MetadataAccess access, long startedMs)
 {
-    private readonly SortedDictionary<int, (Dictionary<int, ReplayReport> Shards, string? Problem)> _reports = [];
+    private readonly SortedDictionary<int, (Dictionary<int, ReplayReport> Shards, FollowerReport All)> _reports = [];
     private readonly HashSet<int> _asking = [];
     private long _nextMicros;
 
@@ -41,7 +41,7 @@ internal sealed class StandbySurvey(MetadataAccess access, long startedMs)
             {
                 _asking.Remove(node);
                 if (answer.Value is { } report)
-                    _reports[node] = (report.Shards.ToDictionary(shard => shard.Id), report.Problem);
+                    _reports[node] = (report.Shards.ToDictionary(shard => shard.Id), report);
                 else
                     _reports.Remove(node);
             });
@@ -64,10 +64,11 @@ internal sealed class StandbySurvey(MetadataAccess access, long startedMs)
             ReplayedMs = shards.Min(shard => (long?)(shard.Reports.Max(each => (long?)each.Report.UntilMs) ?? 0)) ?? 0,
             VerifiedMs = all.Max(each => (long?)each.Report.VerifiedMs) ?? 0,
             Loaded = all.Count(each => each.Report.UntilMs > 0),
+            BytesRead = _reports.Values.Sum(each => each.All.BytesRead),
             Obstacle = obstacle,
             Problem = Archive.Problem ?? obstacle ?? problems.FirstOrDefault().Text ?? _reports
-                .Where(each => each.Value.Problem is not null)
-                .Select(each => $"on {NameOf(each.Key)}: {each.Value.Problem}").FirstOrDefault(),
+                .Where(each => each.Value.All.Problem is not null)
+                .Select(each => $"on {NameOf(each.Key)}: {each.Value.All.Problem}").FirstOrDefault(),
         };
     }
 

@@ -34,6 +34,9 @@ public sealed record StandbyView(string Role, long UnixMs)
 
     public int? ReplicasWanted { get; init; }
 
+    /// <inheritdoc cref="Control.Standby.StandbyProgress.BytesRead"/>
+    public long? BytesRead { get; init; }
+
     /// <summary>What the nodes of a standby need together for the primary's highest forecast load.</summary>
     public double? CoresNeeded { get; init; }
 

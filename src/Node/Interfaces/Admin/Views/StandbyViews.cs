@@ -74,6 +74,7 @@ internal static class StandbyViews
             IsLossless = progress?.IsFinal == true,
             ReplicasLoaded = progress?.Loaded ?? 0,
             ReplicasWanted = standby.Shards.Sum(shard => shard.Nodes.Length),
+            BytesRead = progress?.BytesRead,
             CoresNeeded = standby.PeakCores > 0 ? standby.PeakCores : null,
             Cores = reading.View.Nodes.Where(node => !node.Draining).Sum(node => node.CapacityCores),
             Refusal = standby.Refusal,
@@ -95,6 +96,7 @@ internal static class StandbyViews
             Location = standby.Source.Location,
             ReplicasLoaded = progress?.Loaded ?? 0,
             ReplicasWanted = standby.Shards.Sum(shard => shard.Nodes.Length),
+            BytesRead = progress?.BytesRead,
             Problem = progress?.Problem,
         };
     }
