@@ -46,8 +46,13 @@ internal sealed class RestoreRun(RestoreOptions options, WorkProgress progress)
         first.IsInUse = !isEmpty && (options.Merge || options.Match is not null);
         await metadata.CheckAsync(stop);
         var start = resumed ?? _journal.Begin(intoCluster, source.Time.ToUnixTimeMilliseconds());
-        if (isEmpty || options.Verify)
-            loaded = isEmpty ? await TryLoadAsync(source, target, start, stop) : null;
+        if (isEmpty)
+            loaded = await TryLoadAsync(source, target, start, stop);
+        if (loaded is not null && (options.Verify || options.IsDryRun))
+        {
+            throw new BackupException("--resume: the nodes have loaded all keys of the unfinished restore; finish it "
+                + "without --verify and --dry-run");
+        }
         if (loaded is not null)
         {
             _tally.Add(loaded);

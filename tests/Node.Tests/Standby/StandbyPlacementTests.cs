@@ -101,7 +101,8 @@ public sealed class StandbyPlacementTests
 
     private static StandbyPlacement Place(
         ImmutableArray<StandbyShard> before, NodeRecord[] nodes, int replicas, PrimaryLoad load) => new(
-        nodes, replicas, before, [], [.. s_ranges.Select(range => (new ArchivedShard(0, range, []), 1L << 30))], load);
+        nodes, replicas, new StandbyRecord(new("", 0, null, 0)) { Shards = before },
+        [.. s_ranges.Select(range => (new ArchivedShard(0, range, []), 1L << 30))], load);
 
     private static ImmutableArray<StandbyShard> Settle(
         ImmutableArray<StandbyShard> shards, NodeRecord[] nodes, int replicas, PrimaryLoad load)

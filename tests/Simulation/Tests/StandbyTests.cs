@@ -156,6 +156,25 @@ public sealed class StandbyTests
     }
 
     [Fact]
+    public void A_standby_waits_before_a_gap_and_continues_from_the_snapshots_after_it()
+    {
+        var play = new StandbyPlay(_world, withFaults: false);
+        var (primary, early) = (play.Primary, play.AddStandby("c", withFaults: false));
+        primary.Operate("stop the backup", _ => new SetBackup(null), () => primary.Cluster.Alive.All(
+            node => node.Core!.Backup.Progress is null));
+        play.Run(20_000_000);
+        var lastMs = primary.Catalog.NewestMs();
+        early.Operate("be promoted", StandbyPlay.Promotion(false, isDetached: true), () => !early.Role.IsStandby);
+        Assert.Equal((lastMs, lastMs), (play.Standby.Progress!.ReplayedMs, early.Role.Standby!.Promotion!.TimeMs));
+
+        primary.StartBackup(retentionMs: 3_600_000);
+
+        primary.Await("have a gap", () => primary.Catalog.Windows().Length == 2);
+        play.Standby.Await("pass it", () => play.Standby.Progress?.ReplayedMs > lastMs + 20_000);
+        play.Drill();
+    }
+
+    [Fact]
     public void A_standby_stays_before_a_newer_command_level_and_can_be_promoted_to_that_time()
     {
         var play = new StandbyPlay(_world, withFaults: false) { Standby = { IsCutOff = true } };

@@ -16,8 +16,8 @@ internal sealed class WriterTurn(long roundMs = BackupSeams.DefaultRoundMs)
 
     public bool HasRival => _changes >= ForeignChangesMin;
 
-    /// <summary>The last writer is no running node of this cluster, and no recovery has replaced it. A cluster on copied
-    /// disks cannot have heard from it either.</summary>
+    /// <summary>The last writer is no running node of this cluster, and no recovery has replaced it. A cluster on
+    /// copied disks cannot have heard from it either.</summary>
     public static bool MayBeInUse(ArchiveCatalog catalog, ArchiveSurvey survey, long ownProcess) =>
         catalog.Timeline == survey.Timeline && catalog.Writer != ownProcess && (catalog.Writer == 0
             || (catalog.Writer != survey.Predecessor

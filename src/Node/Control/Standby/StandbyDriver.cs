@@ -156,7 +156,7 @@ internal sealed class StandbyDriver
         var before = role.Standby!.Shards;
         var sizes = before.ToDictionary(shard => (shard.Timeline, shard.Source), _survey.BytesOf);
         var placement = new StandbyPlacement(
-            UsableNodes(), State.ReplicaCount, before, role.Standby.Upcoming,
+            UsableNodes(), State.ReplicaCount, role.Standby,
             Array.ConvertAll(recipes, each => (each.Shard,
                 sizes.GetValueOrDefault((each.Shard.Timeline, each.Shard.Range)) ?? each.Base.Snapshot?.Bytes ?? 0)),
             _load.Load);

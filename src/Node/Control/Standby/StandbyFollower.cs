@@ -112,7 +112,8 @@ internal sealed partial class StandbyFollower(MetadataAccess access, BackupSeams
 
     private void Replay(StandbyRecord standby, Entry[] entries, Entry? parent, StandbyShard[] upcoming)
     {
-        var children = Array.ConvertAll(entries.Contains(parent) ? upcoming : [], shard => _entries[shard.Id]);
+        var isSplitting = entries.Contains(parent) && !upcoming.Any(shard => _entries[shard.Id].IsLent);
+        var children = Array.ConvertAll(isSplitting ? upcoming : [], shard => _entries[shard.Id]);
         var (level, promotedMs) = (access.Meta.State.FinalizedLevel, standby.Promotion?.TimeMs ?? 0);
         var purge = promotedMs > 0 ? default : _purge;
         Lend([.. entries, .. children], isLent: true);

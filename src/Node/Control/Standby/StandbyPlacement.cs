@@ -31,13 +31,12 @@ internal sealed class StandbyPlacement
 
     /// <param name="nodes">The nodes that may keep shards. Those that are being drained get no more.</param>
     /// <param name="replicaCount">The cluster's replica count.</param>
-    /// <param name="before">The present placement.</param>
-    /// <param name="upcoming">The shards that already have their ids.</param>
+    /// <param name="standby">Has the present placement.</param>
     /// <param name="archived">The shards that exist now, with their sizes.</param>
     /// <param name="load">What the primary expects.</param>
     public StandbyPlacement(
-        NodeRecord[] nodes, int replicaCount, ImmutableArray<StandbyShard> before,
-        ImmutableArray<StandbyShard> upcoming, (ArchivedShard Shard, long Bytes)[] archived, PrimaryLoad load)
+        NodeRecord[] nodes, int replicaCount, StandbyRecord standby, (ArchivedShard Shard, long Bytes)[] archived,
+        PrimaryLoad load)
     {
         _nodes = nodes.ToDictionary(node => node.Number);
         _targets = Array.FindAll(nodes, node => !node.Draining) is [_, ..] staying ? staying : nodes;
@@ -49,9 +48,9 @@ internal sealed class StandbyPlacement
             Array.ConvertAll(load.Of(each.Shard.Range).Total(_replicas), cores => cores / _replicas)));
         _bytesMean = _weights.Sum(each => each.Bytes) * _replicas / _targets.Length;
         _cpuShareMean = Math.Max(CpuShareMin, _replicas * PeakOf(_weights) / _targets.Sum(node => node.CapacityCores));
-        var known = before.ToDictionary(shard => (shard.Timeline, shard.Source));
-        var shards = Array.ConvertAll(archived, each => Keep(known.GetValueOrDefault(
-            (each.Shard.Timeline, each.Shard.Range)) ?? Inherit(each.Shard, before, upcoming)));
+        var known = standby.Shards.ToDictionary(shard => (shard.Timeline, shard.Source));
+        var shards = Array.ConvertAll(archived, each => Keep(
+            known.GetValueOrDefault((each.Shard.Timeline, each.Shard.Range)) ?? Inherit(each.Shard, standby)));
         foreach (var (shard, weight) in shards.Zip(_weights))
         {
             foreach (var node in shard.Nodes.Remove(shard.Leaving))
@@ -62,7 +61,7 @@ internal sealed class StandbyPlacement
             while (shards[at] is var shard && shard.Nodes.Length < _replicas)
                 shards[at] = shard with { Nodes = shard.Nodes.Add(Add(Target(shard, at), _weights[at])) };
         }
-        Shards = shards.SequenceEqual(before) ? before : [.. shards];
+        Shards = shards.SequenceEqual(standby.Shards) ? standby.Shards : [.. shards];
     }
 
     /// <summary>Is the same array as before if nothing changes.</summary>
@@ -86,11 +85,10 @@ internal sealed class StandbyPlacement
         return null;
     }
 
-    private static StandbyShard Inherit(
-        ArchivedShard shard, ImmutableArray<StandbyShard> before, ImmutableArray<StandbyShard> upcoming) => new(
-        upcoming.FirstOrDefault(each => (each.Timeline, each.Source) == (shard.Timeline, shard.Range))?.Id ?? 0,
+    private static StandbyShard Inherit(ArchivedShard shard, StandbyRecord standby) => new(
+        standby.Upcoming.FirstOrDefault(each => (each.Timeline, each.Source) == (shard.Timeline, shard.Range))?.Id ?? 0,
         shard.Timeline, shard.Range,
-        before.FirstOrDefault(old => old.Source.Holds(shard.Range.FirstSlot))?.Nodes ?? []);
+        standby.Shards.FirstOrDefault(old => old.Source.Holds(shard.Range.FirstSlot))?.Nodes ?? []);
 
     private static double PeakOf(Replica[] weights) =>
         Enumerable.Range(0, weights[0].Cores.Length).Max(hour => weights.Sum(each => each.Cores[hour]));

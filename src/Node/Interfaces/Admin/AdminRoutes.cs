@@ -128,7 +128,7 @@ internal sealed class AdminRoutes
             Operate("POST", $"{Api}/restores",
                 "Start to load a repository into an empty cluster. This also requires the role backup and "
                 + "+acl|setuser.", standby.RestoreAsync),
-            Operate("DELETE", $"{Api}/restores/{{name}}", "Cancel the restore with this id.", standby.CancelRestoreAsync),
+            Operate("DELETE", $"{Api}/restores/{{name}}", "Cancel a restore by its id.", standby.CancelRestoreAsync),
             Backup("GET", $"{Api}/settings", "List the settings that CONFIG SET has stored.", restore.GetSettingsAsync),
             Operate("POST", $"{Api}/settings",
                 "Restore settings. This also requires +config|set.", restore.SetSettingsAsync),
