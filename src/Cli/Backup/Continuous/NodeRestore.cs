@@ -22,17 +22,21 @@ internal sealed class NodeRestore(RestoreOptions options, string id, WorkProgres
         options is { Match: null, Exclusions: null, Merge: false, IsDryRun: false, Verify: false };
 
     /// <summary>Returns null if the nodes have not restored the backup.</summary>
-    public Task<RestoredView?> RunAsync(IRestoreSource source, CancellationToken stop)
+    public async Task<RestoredView?> RunAsync(IRestoreSource source, CancellationToken stop)
     {
         var request = new RestoreRequest(
             id, ContinuousBackupSettings.LocationOf(options.From.Path), source.ClusterId,
             source.Time.ToUnixTimeMilliseconds(), options.From.KeyFile is { } key ? Path.GetFullPath(key) : null);
-        return FollowAsync(
+        var (restored, refusal) = await FollowAsync(
             (client, token) => client.PostAsync("restores", request, AdminJson.Default.RestoreRequest, token), stop);
+        if (restored is null)
+            progress.Say($"the nodes cannot load the backup themselves, so this program sends the keys: {refusal}");
+        return restored;
     }
 
     /// <summary>The same for a restore that an earlier process has started.</summary>
-    public Task<RestoredView?> ResumeAsync(CancellationToken stop) => FollowAsync(GetAsync, stop);
+    public async Task<RestoredView?> ResumeAsync(CancellationToken stop) =>
+        (await FollowAsync(GetAsync, stop)).Restored;
 
     private static Task<string> GetAsync(AdminClient client, CancellationToken stop) =>
         client.GetAsync("standby", stop);
@@ -43,7 +47,7 @@ internal sealed class NodeRestore(RestoreOptions options, string id, WorkProgres
             await PostponedRequests.RepeatAsync(token => send(client, token), s_retryPatience, stop),
             AdminJson.Default.StandbyView);
 
-    private async Task<RestoredView?> FollowAsync(
+    private async Task<(RestoredView? Restored, string? Refusal)> FollowAsync(
         Func<AdminClient, CancellationToken, Task<string>> begin, CancellationToken stop)
     {
         using var client = new AdminClient(options.Admin, s_requestTimeout);
@@ -56,9 +60,10 @@ internal sealed class NodeRestore(RestoreOptions options, string id, WorkProgres
             }
             catch (AdminProblemException refusal) when (refusal.IsFinal)
             {
-                return Decline(refusal.Message);
+                return (null, refusal.Message);
             }
-            return await WaitAsync(client, view, stop);
+            view = await WaitAsync(client, view, stop);
+            return view.RestoreId == id ? (view.Restored, view.Refusal) : (null, "another restore has begun");
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
@@ -67,7 +72,7 @@ internal sealed class NodeRestore(RestoreOptions options, string id, WorkProgres
         }
     }
 
-    private async Task<RestoredView?> WaitAsync(AdminClient client, StandbyView view, CancellationToken stop)
+    private async Task<StandbyView> WaitAsync(AdminClient client, StandbyView view, CancellationToken stop)
     {
         if (view.Role == "restoring")
             progress.Say("the nodes are loading the backup, and reject requests until they are done");
@@ -80,13 +85,7 @@ internal sealed class NodeRestore(RestoreOptions options, string id, WorkProgres
             await Task.Delay(s_poll, stop);
             view = await SendAsync(client, GetAsync, stop);
         }
-        return view.RestoreId != id ? null : view.Restored ?? Decline(view.Refusal!);
-    }
-
-    private RestoredView? Decline(string reason)
-    {
-        progress.Say($"the nodes cannot load the backup themselves, so this program sends the keys: {reason}");
-        return null;
+        return view;
     }
 
     private async Task CancelAsync(AdminClient client)
