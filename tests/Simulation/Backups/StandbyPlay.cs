@@ -134,7 +134,8 @@ internal sealed class StandbyPlay
         var timeMs = _world.Random.NextInt64(window.FromUnixMs, window.ToUnixMs + 1);
         var (repository, attempt) = (Primary.Bucket.Copy(), 0);
         target.StartCrashes();
-        _world.Events.After(_world.Random.Next(_world.Chance(0.5) ? 60_000 : 1), () => target.Client.Start(20_000));
+        if (_world.Seed % 2 == 0)
+            _world.Events.After(_world.Random.Next(30_000), () => target.Client.Start(pauseMicrosMax: 20_000));
         do
         {
             var restore = new RestoreRecord($"{++attempt}", Databases: 1);
@@ -142,6 +143,7 @@ internal sealed class StandbyPlay
                 target.Role is { Role: ClusterRole.Primary, Standby.Restore.Id: var id } && id == restore.Id);
         }
         while (target.Role.Standby!.Refusal is not (null or "this cluster contains keys"));
+        target.Client.Start(pauseMicrosMax: 150_000);
         if (target.Role.Standby.Refusal is null)
             CheckEqualsRestore(target, repository);
         _world.Counters.Count($"standby: restores {(target.Role.Standby.Refusal is null ? "completed" : "refused")}");
