@@ -40,7 +40,7 @@ internal sealed partial class ClientFront(NodeCore core, ILogger logger)
             KeyUses = core.Eviction.Uses,
         };
         var server = new ServerState(clients, core.Router, core.Routing) { Gate = core.Hosts.Gate };
-        server.Gate.Closed += server.CloseConnections;
+        server.Gate.Closed += server.OnGateClosed;
         clients.Live.Events.Gate = core.Gateway.HeldMessages;
         core.Health?.Changed += failure => OnHealthChanged(server, failure);
         server.Questions.Connect(core.Metadata);

@@ -21,11 +21,14 @@ public sealed class NodeRestoreTests
         var version = await FillAsync(source, repository);
         await using var target = await LiveCluster.StartAsync(s_shape with { Nodes = 2, Replicas = 2, Shards = 3 });
         await using var small = await LiveCluster.StartAsync(s_shape with { More = ["--databases", "4"] });
+        using var client = await target.ConnectStandaloneAsync();
+        using var watching = await target.ConnectStandaloneAsync();
+        Assert.Equal("+OK", watching.Call("WATCH hash"));
 
         var output = (await RestoreAsync(target)).Checked();
 
         Assert.Matches($"(?s){ByNodes}.*continues after a resync.*restored 4 keys of 2 shards", output);
-        using var client = await target.ConnectStandaloneAsync();
+        Assert.Equal("closed", watching.Call("PING"));
         Assert.Equal(
             ["\"1\"", ":7", "+OK", "+OK", "\"9\"", "+OK"],
             client.Pipeline("GET order:0", "FCALL seven 0", "SET order:1 1", "SELECT 9", "GET nine", "SELECT 0"));

@@ -112,7 +112,9 @@ public sealed class ClusterRoles
         _demotion?.Tick(nowMicros, role);
     }
 
-    private void UpdateGate() => _hosts.Gate.Set(Role.Role switch
+    private void UpdateGate() => _hosts.Gate.Set(GateReason(), isTemporary: Role.Role == ClusterRole.Restoring);
+
+    private string? GateReason() => Role.Role switch
     {
         ClusterRole.Standby or ClusterRole.Promoting => "this cluster is a standby",
         ClusterRole.Restoring => "this cluster is being restored",
@@ -120,7 +122,7 @@ public sealed class ClusterRoles
         not ClusterRole.Primary => "this cluster has been demoted",
         _ when _backup.IsSuperseded => FencedReason,
         _ => _isRolePending ? "this node has not yet learned whether its cluster is the primary" : null,
-    });
+    };
 
     private FollowerReport Report(StandbyProgress progress)
     {

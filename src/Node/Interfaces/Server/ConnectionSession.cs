@@ -261,6 +261,10 @@ public sealed class ConnectionSession
     /// <summary>Listens to something now. In RESP2 it takes nothing else then.</summary>
     public bool IsListening => Subscriptions is { Count: > 0 };
 
+    /// <summary>The client expects to hear about changes of keys, or about messages.</summary>
+    internal bool DependsOnShards => Blocked is not null || IsListening || Tracking is not null
+        || Transaction.HasWatches;
+
     public Subscriptions Listen()
     {
         if (Subscriptions is null && IsStandalone)

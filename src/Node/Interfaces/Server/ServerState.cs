@@ -139,6 +139,16 @@ public sealed class ServerState
             connection.Session.Kill();
     }
 
+    /// <summary>A restore replaces the shards, which ends only the connections that depend on them.</summary>
+    internal void OnGateClosed()
+    {
+        foreach (var connection in Connections.Open)
+        {
+            if (!Gate.IsTemporary || connection.Session.DependsOnShards)
+                connection.Session.Kill();
+        }
+    }
+
     /// <summary>Scans the shards that this node leads.</summary>
     public Task<KeyInventory> InventoryAsync() => Options.Inventory(Cluster.LedShards);
 

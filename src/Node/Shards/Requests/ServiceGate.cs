@@ -17,8 +17,13 @@ public sealed class ServiceGate
     /// <summary>Why the node serves no data, or null if it does.</summary>
     public string? Reason => _reason;
 
-    public void Set(string? reason)
+    /// <summary>The cluster opens again by itself, so its clients need not look for another one. Only for the first
+    /// loop.</summary>
+    public bool IsTemporary { get; private set; }
+
+    public void Set(string? reason, bool isTemporary)
     {
+        IsTemporary = isTemporary;
         if (_reason is not null && reason is null)
             Opening?.Invoke();
         var closes = _reason is null && reason is not null;
