@@ -13,11 +13,7 @@ namespace ShardStore.Cli.Ctl;
 /// <summary>`ctl standby status`, `demote`, `promote` and `reseed`.</summary>
 internal static class StandbyCommand
 {
-    private static readonly TimeSpan s_requestTimeout = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(10);
-    private static readonly TimeSpan s_retryPatience = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan s_reportPeriod = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(100);
 
     private static readonly Setting<bool> Undo = SettingKinds.Flag("undo",
         "Serve again after a demotion. This is possible until a standby has been promoted.");
@@ -111,7 +107,7 @@ internal static class StandbyCommand
         {
             var change = read(new SettingValues(options.Given(parsed), _ => null, file: null));
             using var session = open(parsed);
-            using var client = new AdminClient(session.Client.Root, s_requestTimeout);
+            using var client = new AdminClient(session.Client.Root, StandbyPolling.RequestTimeout);
             var view = await LongCommand.RunAsync(
                 parsed, session.AsJson, (progress, token) => RunAsync(client, change, progress.Say, token), stop);
             var json = JsonSerializer.Serialize(view, AdminJson.Default.StandbyView);
@@ -124,29 +120,24 @@ internal static class StandbyCommand
         AdminClient client, Change change, Action<string> say, CancellationToken stop)
     {
         var (waited, nextReport) = (Stopwatch.StartNew(), s_reportPeriod);
-        var view = await SendAsync(client, change.Send, stop);
+        var view = await StandbyPolling.SendAsync(client, change.Send, stop);
         while (!change.IsDone(view))
         {
             // A promoted cluster is the primary before its shards have elected their leaders.
             if (view.Role != change.Meanwhile && (change.Meanwhile, view.Role) != ("promoting", "primary"))
                 throw new AdminProblemException(view.Refusal ?? $"the cluster is now {view.Role}. {Describe(view)}");
             var state = $"still {change.Meanwhile}" + (view.Problem is null ? "" : $": {view.Problem}");
-            if (waited.Elapsed > s_patience)
+            if (waited.Elapsed > StandbyPolling.Patience)
                 throw new AdminProblemException($"the cluster is {state}. It continues; run the command again to wait");
             if (waited.Elapsed > nextReport)
             {
                 say(state);
                 nextReport = waited.Elapsed + s_reportPeriod;
             }
-            await Task.Delay(s_poll, stop);
-            view = await SendAsync(client, (_, token) => client.GetAsync(View.Path, token), stop);
+            view = await StandbyPolling.NextAsync(client, stop);
         }
         return view;
     }
-
-    private static async Task<StandbyView> SendAsync(
-        AdminClient client, Func<AdminClient, CancellationToken, Task<string>> send, CancellationToken stop) =>
-        Parse(client, await PostponedRequests.RepeatAsync(token => send(client, token), s_retryPatience, stop));
 
     private static StandbyView Parse(AdminClient client, string json) =>
         client.Parse(json, AdminJson.Default.StandbyView);

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using ShardStore.Cli.Ctl;
 using ShardStore.Cli.Settings;
 using ShardStore.Node.Interfaces.Admin;
@@ -12,10 +13,7 @@ namespace ShardStore.Cli.Backup.Continuous;
 /// <param name="progress">Receives the reason if the nodes cannot do it.</param>
 internal sealed class NodeRestore(RestoreOptions options, string id, WorkProgress progress)
 {
-    private static readonly TimeSpan s_requestTimeout = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan s_retryPatience = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan s_cancelTimeout = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Only a whole backup can replace the shards of a cluster.</summary>
     public static bool Suits(RestoreOptions options) =>
@@ -36,27 +34,18 @@ internal sealed class NodeRestore(RestoreOptions options, string id, WorkProgres
 
     /// <summary>The same for a restore that an earlier process has started.</summary>
     public async Task<RestoredView?> ResumeAsync(CancellationToken stop) =>
-        (await FollowAsync(GetAsync, stop)).Restored;
-
-    private static Task<string> GetAsync(AdminClient client, CancellationToken stop) =>
-        client.GetAsync("standby", stop);
-
-    private static async Task<StandbyView> SendAsync(
-        AdminClient client, Func<AdminClient, CancellationToken, Task<string>> send, CancellationToken stop) =>
-        client.Parse(
-            await PostponedRequests.RepeatAsync(token => send(client, token), s_retryPatience, stop),
-            AdminJson.Default.StandbyView);
+        (await FollowAsync(StandbyPolling.GetAsync, stop)).Restored;
 
     private async Task<(RestoredView? Restored, string? Refusal)> FollowAsync(
         Func<AdminClient, CancellationToken, Task<string>> begin, CancellationToken stop)
     {
-        using var client = new AdminClient(options.Admin, s_requestTimeout);
+        using var client = new AdminClient(options.Admin, StandbyPolling.RequestTimeout);
         try
         {
             StandbyView view;
             try
             {
-                view = await SendAsync(client, begin, stop);
+                view = await StandbyPolling.SendAsync(client, begin, stop);
             }
             catch (AdminProblemException refusal) when (refusal.IsFinal)
             {
@@ -78,12 +67,21 @@ internal sealed class NodeRestore(RestoreOptions options, string id, WorkProgres
             progress.Say("the nodes are loading the backup, and reject requests until they are done");
         progress.Begin("loading", totalBytes: 0);
         var read = view.BytesRead;
-        while (view.RestoreId == id && (view.Restored is null ? view.Refusal is null : !view.IsServing))
+        while (view.RestoreId == id && view is { Restored: null, Refusal: null })
         {
             progress.Add(Math.Max(0, view.BytesRead - read ?? 0));
             read = view.BytesRead;
-            await Task.Delay(s_poll, stop);
-            view = await SendAsync(client, GetAsync, stop);
+            view = await StandbyPolling.NextAsync(client, stop);
+        }
+        var waited = Stopwatch.StartNew();
+        while (view.RestoreId == id && view is { Restored: not null, IsServing: false })
+        {
+            if (waited.Elapsed > StandbyPolling.Patience)
+            {
+                throw new BackupException("the nodes have loaded the backup, but some shards have no leader; check "
+                    + "`ctl status`, and then finish the restore with --resume");
+            }
+            view = await StandbyPolling.NextAsync(client, stop);
         }
         return view;
     }

@@ -45,6 +45,7 @@ internal sealed class EarlySplit : IRecordMirror
         }
         catch (Exception failure) when (ReplayStores.IsLocal(failure))
         {
+            stores.NoteFailedSplit(failure);
             return null;
         }
 
@@ -58,7 +59,7 @@ internal sealed class EarlySplit : IRecordMirror
     }
 
     /// <summary>Passes on the parent's writes, and scans for at most so long. An error only makes the split unusable,
-    /// because the later copy reports it if it persists.</summary>
+    /// because the children can still be copied later.</summary>
     public void Continue(long scanMs, CancellationToken stop = default)
     {
         try
@@ -72,6 +73,7 @@ internal sealed class EarlySplit : IRecordMirror
         }
         catch (Exception failure) when (ReplayStores.IsLocal(failure))
         {
+            _stores.NoteFailedSplit(failure);
             _hasFailed = true;
             Detach();
         }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
 using ShardStore.Node.Control.Archive;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Storage;
@@ -8,10 +9,11 @@ namespace ShardStore.Node.Control.Standby;
 
 /// <summary>The stores that a standby has open outside of Raft groups. They share the node's memory and disk budgets
 /// with its replicas. Thread-safe.</summary>
-internal sealed class ReplayStores(ReplicaHost host, BackupSeams seams)
+internal sealed partial class ReplayStores(ReplicaHost host, BackupSeams seams)
 {
     private readonly ConcurrentDictionary<string, IKeyValueStore> _open = [];
     private long _bytesRead;
+    private string? _splitProblem;
 
     public IStoreEngine Engine => host.Stores;
 
@@ -86,6 +88,17 @@ internal sealed class ReplayStores(ReplicaHost host, BackupSeams seams)
         if ((use != DiskUse.Checkpoint && Space.IsLow) || !Space.HasRoomFor(bytes, use))
             throw new IOException("the disk is nearly full; free space or enlarge it");
     }
+
+    /// <summary>Each round begins an <see cref="EarlySplit"/> again, so a repeated failure is logged once.</summary>
+    public void NoteFailedSplit(Exception failure)
+    {
+        if (Interlocked.Exchange(ref _splitProblem, failure.Message) != failure.Message)
+            LogFailedSplit(seams.Logger, failure.Message);
+    }
+
+    [LoggerMessage(
+        123, LogLevel.Warning, "The standby cannot prepare a split, which will increase its lag: {Problem}")]
+    private static partial void LogFailedSplit(ILogger logger, string problem);
 
     private IKeyValueStore Add(string directory, IKeyValueStore store)
     {
