@@ -1,3 +1,4 @@
+using ShardStore.Resp;
 using ShardStore.Storage;
 
 namespace ShardStore.Engine;
@@ -22,5 +23,16 @@ internal static class EntryPrefetch
                 keys[count++] = store.PrefetchIndex(Databases.KeysOf(reader.Database), arguments[1]);
         }
         store.PrefetchRecords(keys[..count]);
+    }
+
+    /// <summary>Does the same for a list of keys. It is called before each of them is used.</summary>
+    public static void Run(Keyspace keys, ArgumentList names, int next)
+    {
+        if (next % GroupCommands != 0 || names.Count - next < 2 || keys.Store is not { } store)
+            return;
+        Span<long> group = stackalloc long[Math.Min(names.Count - next, GroupCommands)];
+        for (var i = 0; i < group.Length; i++)
+            group[i] = store.PrefetchIndex(keys.Space, names[next + i]);
+        store.PrefetchRecords(group);
     }
 }

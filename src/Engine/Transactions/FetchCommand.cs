@@ -30,6 +30,7 @@ internal static class FetchCommand
         for (var i = TransactionStep.FirstKey; i < step.Count; i++)
         {
             keys.Database = (int)details.Number();
+            EntryPrefetch.Run(keys, step.Slice(TransactionStep.FirstKey), i - TransactionStep.FirstKey);
             var wants = details.Number();
             if ((wants & IsWatchedFlag) != 0)
                 FetchedWatch.Write(keys, step[i], reply);

@@ -25,6 +25,7 @@ internal static class ReadValidation
             if (details.Length == 0)
                 continue;
             keys.Database = (int)details.Number();
+            EntryPrefetch.Run(keys, step.Slice(TransactionStep.FirstKey), i - TransactionStep.FirstKey);
             var (sequence, deletions) = ((ulong)details.Number(), details.Number());
             var isUnchanged = FetchCommand.TryRead(keys, keys.Space, step[i], ValueRange.None)
                 ? keys.Record.Sequence == sequence
