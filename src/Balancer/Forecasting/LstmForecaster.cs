@@ -56,6 +56,17 @@ public sealed class LstmForecaster : IDemandForecaster, IDisposable
         }
     }
 
+    /// <summary>Loads ONNX Runtime now, so that a later load on demand is quick. That one reports any problem.
+    /// </summary>
+    public static void WarmUp(Action pause)
+    {
+        OnnxSession.CompileNativeCalls(pause);
+        if (TryLoadShipped(out var forecaster, out _))
+        {
+            forecaster.Dispose();
+        }
+    }
+
     /// <summary>Loads a model, or tells in one line why it cannot be used; forecasting then goes on without
     /// it.</summary>
     public static bool TryLoad(

@@ -26,7 +26,8 @@ internal sealed class BalancingLoop(MetadataAccess cluster, ControllerSeams part
     /// <summary>Held during the background work, so that <see cref="Stop"/> can wait for it.</summary>
     private readonly Lock _working = new();
 
-    private bool _isStopped;
+    private volatile bool _isStopped;
+    private volatile bool _isController;
     private bool _isSecondDue;
     private bool _hasChanged;
     private long _restUntilMicros;
@@ -40,6 +41,9 @@ internal sealed class BalancingLoop(MetadataAccess cluster, ControllerSeams part
     private long _proposedMoves;
 
     public bool IsWorking { get; private set; }
+
+    /// <summary>Whether the cluster or a shutdown waits for the running round. Any thread.</summary>
+    public bool IsAwaited => _isController || _isStopped;
 
     /// <summary>Moves that are proposed and not applied yet. The planner would not count them against its limits.
     /// </summary>
@@ -55,6 +59,7 @@ internal sealed class BalancingLoop(MetadataAccess cluster, ControllerSeams part
 
     public void Tick(long nowMicros)
     {
+        _isController = cluster.Meta.IsLeader;
         var mayPlan = Starting == 0;
         if (mayPlan && !_isRelieving && _saturatedSamples != parts.Balancer.SaturatedSamples)
             Relieve();
@@ -69,8 +74,8 @@ internal sealed class BalancingLoop(MetadataAccess cluster, ControllerSeams part
     /// <summary>Any thread. When it returns, the models are no longer in use.</summary>
     public void Stop()
     {
-        lock (_working)
-            _isStopped = true;
+        _isStopped = true;
+        _working.EnterScope().Dispose();
     }
 
     /// <summary>A node that has exited counts as down only after many seconds, but its connection closes at once.

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using ShardStore.Balancer;
+using ShardStore.Balancer.Forecasting;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Balancing;
@@ -11,6 +12,7 @@ using ShardStore.Node.Interfaces.Admin;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Node.Shards.Telemetry;
 using ShardStore.Storage;
+using ShardStore.Storage.Background;
 
 namespace ShardStore.Node.Hosting;
 
@@ -32,6 +34,10 @@ internal static class CodeWarmUp
         Run();
         if (admin is not null)
             await AdminWarmUp.RunAsync(admin, stop);
+        // Loading ONNX Runtime takes up to 150 ms of CPU in one step. With less than a core, that delays requests, so
+        // such a node does not wait until its history is long enough, when it has clients.
+        if (BackgroundPool.Shared.Cores < 1 && !stop.IsCancellationRequested)
+            LstmForecaster.WarmUp(new RoundPacer(static () => true).Pause);
     }
 
     /// <summary>Returns the scratch metadata.</summary>

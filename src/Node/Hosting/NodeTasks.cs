@@ -81,7 +81,7 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
 
     private Task ControlAsync(CancellationToken stop)
     {
-        var rounds = new RoundPacer();
+        var rounds = new RoundPacer(() => node.Core.Balancing!.IsAwaited);
         var readings = node.Environment.Shared?.AddNode(() => node.Loops.CpuMicros + node.Committer.CpuMicros)
             ?? new ProcessReadings { RoundMicros = () => rounds.CpuMicros };
         var capacity = NodeCapacity.OfThisProcess(node.Identity.Number, node.Options.CapacityCores);
@@ -96,7 +96,7 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
             () => sampler.SetMemory(NodeCapacity.OfThisProcess(capacity.Node).MemoryBytes), node.Logger)
         {
             // Nodes that share a process also share its background work, which then follows the machine.
-            SetProcessCores = node.Environment.Shared is null ? BackgroundPool.Shared.SetCores : null,
+            SetProcessCores = node.Environment.Shared is null ? cores => BackgroundPool.Shared.Cores = cores : null,
             SetQuota = node.Environment.Shared is null ? compiler.SetQuota : null,
         };
         node.Models.Pause = node.Environment.Shared is null ? rounds.Pause : null;

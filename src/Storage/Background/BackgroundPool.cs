@@ -32,16 +32,24 @@ public sealed class BackgroundPool
 
     public static BackgroundPool Shared { get; } = new();
 
+    /// <summary>How much CPU the process may use.</summary>
+    public double Cores
+    {
+        get
+        {
+            lock (_gate)
+                return _budget.Cores;
+        }
+        set
+        {
+            lock (_gate)
+                _budget.Cores = value;
+        }
+    }
+
     private static long NowMicros => (long)Stopwatch.GetElapsedTime(0).TotalMicroseconds;
 
     private static long ProcessCpuMicros => (long)Environment.CpuUsage.TotalTime.TotalMicroseconds;
-
-    /// <summary>Sets how much CPU the process may use.</summary>
-    public void SetCores(double cores)
-    {
-        lock (_gate)
-            _budget.Cores = cores;
-    }
 
     /// <summary>While the disk is nearly full, upkeep frees space, and does not wait for spare CPU.</summary>
     public void SetDiskShort(bool isShort)
@@ -92,14 +100,15 @@ public sealed class BackgroundPool
     }
 
     /// <summary>For work that keeps a thread of its own: blocks after a step until the process has CPU to spare, but
-    /// only for so long that the work gets <paramref name="shareMin"/> of the CPU.</summary>
-    public void WaitForTurn(long stepCpuMicros, double shareMin)
+    /// only for so long that the work gets <paramref name="shareMin"/> of the CPU, which may change meanwhile.
+    /// </summary>
+    public void WaitForTurn(long stepCpuMicros, Func<double> shareMin)
     {
-        long end;
-        lock (_gate)
-            end = NowMicros + (long)(stepCpuMicros / (shareMin * _budget.Cores)) - stepCpuMicros;
-        while (!HasSpare() && (end - NowMicros) / 1000 is > 0 and var leftMs)
+        long startMicros = NowMicros - stepCpuMicros;
+        while (!HasSpare() && LeftMicros() / 1000 is > 0 and var leftMs)
             Thread.Sleep((int)Math.Min(SleepMs, leftMs));
+
+        long LeftMicros() => startMicros + (long)(stepCpuMicros / (shareMin() * Cores)) - NowMicros;
     }
 
     /// <summary>Runs a step that has been admitted, or that protects data or disk space.</summary>

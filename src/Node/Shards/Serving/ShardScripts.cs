@@ -24,6 +24,10 @@ internal sealed class ShardScripts(
 
     private ShardReplica Shard => requests.Shard;
 
+    private ScriptClock LoopClock => field ??= new ScriptClock(_nowMicros);
+
+    private Func<long> ReadLoopClock => field ??= LoopClock.Read;
+
     /// <summary>Decides whether a request may begin or join an entry that has no scripts yet.</summary>
     public WaitReason Admit(ShardQueue queue, ClientRequest request)
     {
@@ -56,7 +60,7 @@ internal sealed class ShardScripts(
             Index = group.Raft.LastIndex.Value + 1,
             TimeMs = proposals.TimeMs,
             Budget = budget,
-            NowMicros = _nowMicros,
+            NowMicros = budget == ScriptBudget.Short ? ReadLoopClock : _nowMicros,
             EntryBytesMax = Math.Min(loop.Options.EntryBytesMax, loop.Options.SlowEntryBytes),
             MemoryRefusal = loop.Admission.MemoryRefusal,
             DiskRefusal = loop.Admission.DiskRefusalOf(group),
@@ -85,6 +89,8 @@ internal sealed class ShardScripts(
     private void Execute(Round round)
     {
         var (batch, started) = (round.Batch.Requests, Stopwatch.GetTimestamp());
+        var clock = round.Attempt.Budget == ScriptBudget.Short ? LoopClock : null;
+        clock?.Restart();
         try
         {
             round.Outcome = _batch!.Run(batch, round.Attempt);
@@ -94,7 +100,9 @@ internal sealed class ShardScripts(
         {
             round.Corruption = corruption;
         }
-        var ticks = Stopwatch.GetTimestamp() - started;
+        clock?.Read();
+        var pausedTicks = (long)((clock?.PausedMicros ?? 0) * (Stopwatch.Frequency / 1e6));
+        var ticks = Math.Max(0, Stopwatch.GetTimestamp() - started - pausedTicks);
         Shard.Meter.AddCpuTicks(ticks);
         foreach (var request in batch)
             request.CpuTicks += ticks / batch.Count;
