@@ -22,19 +22,12 @@ internal static class BacktestWarmUp
     /// <summary>Samples below which there is no past to try.</summary>
     public static int HistoryMin(int steps) => (2 * steps) + Origins;
 
+    /// <summary>Takes one series, because the forecasts of all origins are kept until they are scored, and those of
+    /// many series would make each garbage collection copy megabytes.</summary>
     public static void Run(
-        IReadOnlyList<IDemandForecaster> members,
-        IReadOnlyList<SeriesView> series,
-        IReadOnlyList<SeriesRecord> records,
-        int steps,
-        Action? pause)
+        IReadOnlyList<IDemandForecaster> members, SeriesView view, SeriesRecord record, int steps, Action? pause)
     {
-        var inputs = new List<ForecastInput>(series.Count * Origins);
-        foreach (var view in series)
-        {
-            AddInputs(view, steps, inputs);
-        }
-
+        var inputs = InputsOf(view, steps);
         var byMember = new IReadOnlyList<QuantileForecast>[members.Count];
         for (var member = 0; member < byMember.Length; member++)
         {
@@ -44,7 +37,9 @@ internal static class BacktestWarmUp
                 pause?.Invoke();
                 return members[member].ForecastMany(batch, steps);
             })];
-            KeepNewest(fitted, series, records, member);
+            var oldestOfLast = fitted[^OriginsPerFit];
+            var behind = view.History.Count - oldestOfLast.History.Length;
+            record.KeepFit(member, oldestOfLast.Fit, view.History.LastStep - behind);
         }
 
         var raw = new QuantileForecast[members.Count];
@@ -57,15 +52,14 @@ internal static class BacktestWarmUp
 
             pause?.Invoke();
             var known = inputs[place].History.Length;
-            var truth = series[place / Origins].History.Values.Slice(known, steps);
-            var previous = place % Origins == 0 ? known : inputs[place - 1].History.Length;
-            var record = records[place / Origins];
-            record.Backtest.Replay(record.Publish(raw), truth, known - previous);
+            var previous = place == 0 ? known : inputs[place - 1].History.Length;
+            record.Backtest.Replay(record.Publish(raw), view.History.Values.Slice(known, steps), known - previous);
         }
     }
 
-    private static void AddInputs(SeriesView view, int steps, List<ForecastInput> inputs)
+    private static List<ForecastInput> InputsOf(SeriesView view, int steps)
     {
+        var inputs = new List<ForecastInput>(Origins);
         var samples = view.History.Samples;
         // The newest origin whose whole future is known, and the oldest that leaves half the history to learn from.
         var newest = samples.Length - steps;
@@ -82,6 +76,8 @@ internal static class BacktestWarmUp
             };
             inputs.Add(new ForecastInput(samples[..known], shape));
         }
+
+        return inputs;
     }
 
     private static ForecastInput[] WithFits(IDemandForecaster member, List<ForecastInput> inputs, Action? pause)
@@ -101,17 +97,6 @@ internal static class BacktestWarmUp
         }
 
         return fitted;
-    }
-
-    private static void KeepNewest(
-        ForecastInput[] inputs, IReadOnlyList<SeriesView> series, IReadOnlyList<SeriesRecord> records, int member)
-    {
-        for (var i = 0; i < series.Count; i++)
-        {
-            var oldestOfLast = inputs[((i + 1) * Origins) - OriginsPerFit];
-            var behind = series[i].History.Count - oldestOfLast.History.Length;
-            records[i].KeepFit(member, oldestOfLast.Fit, series[i].History.LastStep - behind);
-        }
     }
 
     private static double TimeOfDay(double seconds)

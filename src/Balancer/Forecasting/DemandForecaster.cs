@@ -160,9 +160,7 @@ public sealed class DemandForecaster
 
     private void WarmUp(IReadOnlyList<SeriesView> series, SeriesRecord[] records, int steps)
     {
-        var views = new List<SeriesView>();
-        var cold = new List<SeriesRecord>();
-        for (var i = 0; i < records.Length && views.Count < Pace.WarmUpsPerRound; i++)
+        for (int i = 0, left = Pace.WarmUpsPerRound; i < records.Length && left > 0; i++)
         {
             var record = records[i];
             if (record.Warm || series[i].History.Count < BacktestWarmUp.HistoryMin(steps))
@@ -175,16 +173,9 @@ public sealed class DemandForecaster
             if (record.Backtest.ScoredForecasts < ScoredForecastsMin)
             {
                 record.Answer = null;
-                views.Add(series[i]);
-                cold.Add(record);
+                BacktestWarmUp.Run(_members, series[i], record, steps, Pause);
+                left--;
             }
-        }
-
-        // In parts, for the forecasts of all origins of all series would fill the memory.
-        for (var first = 0; first < views.Count; first += WarmUpsPerRoundMax)
-        {
-            var count = Math.Min(WarmUpsPerRoundMax, views.Count - first);
-            BacktestWarmUp.Run(_members, views.GetRange(first, count), cold.GetRange(first, count), steps, Pause);
         }
     }
 

@@ -14,6 +14,10 @@ internal sealed class ControllerLoop(
     /// <summary>From this share of the disk on, compressing and compacting are more important than latency.</summary>
     private const double ShortDiskShare = 0.85;
 
+    /// <summary>Followers and the continuous backup normally read an entry within these times.</summary>
+    private const int FollowerLagSeconds = 3;
+    private const int BackupLagSeconds = 12;
+
     private static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(5);
     private readonly NodeActivity _activity = new();
     private readonly StoreSizes _sizes = new();
@@ -35,14 +39,15 @@ internal sealed class ControllerLoop(
         {
             var looks = await parts.Loops.AskEachAsync(sampling.Look, AskTimeout);
             parts.Quota.NoteSecond();
-            parts.Core.Hosts.First.Log.NoteSecond();
+            var first = parts.Core.Hosts.First;
+            first.Log.NoteSecond(first.Archive.IsActive ? BackupLagSeconds : FollowerLagSeconds);
             parts.Core.SlotHistory.Add(clock.WallMs, traffic.TakeRequests());
             if (sampling.Publish(looks) is { } node)
             {
                 parts.Stalls.NoteRequests((long)node.RequestMicrosP99);
                 BackgroundPool.Shared.SetDiskShort(node.IsDiskLow || node.DiskShare >= ShortDiskShare);
                 var appliedSum = looks.Aggregate(0UL, (sum, loop) => sum + loop.AppliedSum);
-                IdleCollector.OfProcess.Look(_activity.WasUsed(node, appliedSum), parts.Core.Hosts.First.Log);
+                IdleCollector.OfProcess.Look(_activity.WasUsed(node, appliedSum), first.Log);
             }
             MeasureStores([.. looks.SelectMany(loop => loop.Replicas).Select(each => (each.Store, each.Meter))]);
         }

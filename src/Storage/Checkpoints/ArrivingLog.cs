@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using ShardStore.Storage.Background;
 using ShardStore.Storage.Faster;
 
 namespace ShardStore.Storage.Checkpoints;
@@ -7,8 +8,13 @@ namespace ShardStore.Storage.Checkpoints;
 /// rebuild the indexes, and each segment is waited for until it is durable.</summary>
 internal sealed class ArrivingLog : IDisposable
 {
+    /// <summary>The sender paces the copy, so pauses only have to spread the work for a segment. A smaller share of a
+    /// saturated node would delay repairs.</summary>
+    private const double ShareMin = 0.25;
+
     private readonly ArrivedSegments _segments;
     private readonly Task<ShardLog> _opening;
+    private long _resumedCpuMicros;
     private bool _isTaken;
 
     public ArrivingLog(string directory, CheckpointManifest manifest, StoreOptions options, StoreBudget budget)
@@ -20,7 +26,7 @@ internal sealed class ArrivingLog : IDisposable
             {
                 ThreadPriorities.Lower();
                 LogShape shape = LogShape.Reopened(options, manifest);
-                return ShardLog.Recover(directory, manifest, shape, budget, _segments.WaitFor);
+                return ShardLog.Recover(directory, manifest, shape, budget, Wait);
             },
             CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }
@@ -51,5 +57,12 @@ internal sealed class ArrivingLog : IDisposable
         Task.WaitAny(_opening);
         if (!_isTaken && _opening.IsCompletedSuccessfully)
             _opening.Result.Dispose();
+    }
+
+    private void Wait(int segment)
+    {
+        BackgroundPool.Shared.WaitForTurn(ThreadCpu.Micros() - _resumedCpuMicros, static () => ShareMin);
+        _segments.WaitFor(segment);
+        _resumedCpuMicros = ThreadCpu.Micros();
     }
 }

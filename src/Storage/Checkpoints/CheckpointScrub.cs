@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Runtime.CompilerServices;
 using Microsoft.Win32.SafeHandles;
 using ShardStore.Storage.Encryption;
@@ -16,7 +17,6 @@ internal sealed class CheckpointScrub : IScrub
     private readonly string _manifestPath;
     private readonly SafeFileHandle _manifestFile;
     private readonly SegmentFiles _files;
-    private byte[] _page = [];
     private int _next;
     private bool _manifestRead;
 
@@ -114,11 +114,11 @@ internal sealed class CheckpointScrub : IScrub
     private int ReadPage(int index)
     {
         int length = PageChecks.LengthOf(_manifest, index);
-        if (_page.Length < length)
-            _page = new byte[length];
+        byte[] page = ArrayPool<byte>.Shared.Rent(_manifest.PageBytes);
         long address = (_manifest.FirstPage + index) * _manifest.PageBytes;
         _files.ForgetCached(address, length);
-        PageChecks.VerifyWithRecords(_files, _manifest, index, _page);
+        PageChecks.VerifyWithRecords(_files, _manifest, index, page);
+        ArrayPool<byte>.Shared.Return(page);
         // Once read the page would only push out what clients ask for.
         _files.ForgetCached(address, length);
         return length;

@@ -14,16 +14,17 @@ namespace ShardStore.Storage.Faster;
 internal static class CheckpointRecovery
 {
     /// <summary>Builds the hash index and the expiry index. As many of the newest pages as the budget allows are read
-    /// into the log's memory. An older segment is read only if it has no hints.</summary>
-    public static void Run(ShardLog log, CheckpointManifest manifest, Action<int>? waitForSegment)
+    /// into the log's memory. An older segment is read only if it has no hints. <paramref name="wait"/> is called
+    /// with the segment's number before each step.</summary>
+    public static void Run(ShardLog log, CheckpointManifest manifest, Action<int>? wait)
     {
         long head = log.Memory.ReserveNewest(manifest.BeginAddress, manifest.TailAddress);
         log.Index.PrepareToFill();
         for (int segment = manifest.FirstSegment; segment <= manifest.LastSegment; segment++)
         {
-            waitForSegment?.Invoke(segment);
+            wait?.Invoke(segment);
             if ((segment + 1) * manifest.SegmentBytes > head || !TryUseHints(log, manifest, segment))
-                ReadSegment(log, manifest, segment, head);
+                ReadSegment(log, manifest, segment, head, wait);
         }
         log.Pages.Restore(manifest.BeginAddress, head, manifest.TailAddress);
         log.Memory.OnRestored();
@@ -54,7 +55,7 @@ internal static class CheckpointRecovery
         }
     }
 
-    private static void ReadSegment(ShardLog log, CheckpointManifest manifest, int segment, long head)
+    private static void ReadSegment(ShardLog log, CheckpointManifest manifest, int segment, long head, Action<int>? wait)
     {
         using SegmentFiles files = new(log.Directory, log.Shape.Segments, segment, segment);
         byte[] buffer = ArrayPool<byte>.Shared.Rent(manifest.PageBytes);
@@ -69,6 +70,7 @@ internal static class CheckpointRecovery
             PageChecks.Compare(files, manifest, index, log.Device.Checksums.Append(start, page));
             long from = Math.Max(start, manifest.BeginAddress);
             AddRecords(log, page[(int)(from - start)..], from, isKept);
+            wait?.Invoke(segment);
         }
         ArrayPool<byte>.Shared.Return(buffer);
     }

@@ -92,10 +92,12 @@ public sealed class AppendLog : IDisposable
     }
 
     /// <summary>Ages the cached entries. It must be called once a second, from any thread.</summary>
-    public void NoteSecond()
+    /// <param name="cachedSeconds">For how long entries are read again. Payloads that stayed longer would make every
+    /// garbage collection copy them, and then cause full collections.</param>
+    public void NoteSecond(int cachedSeconds)
     {
         lock (_gate)
-            _index.NoteSecond();
+            _index.NoteSecond(cachedSeconds);
     }
 
     /// <summary>Frees the memory of the cached entries, unless a commit is in progress.</summary>

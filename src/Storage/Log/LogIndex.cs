@@ -5,10 +5,6 @@ namespace ShardStore.Storage.Log;
 /// restart sees what was seen before.</summary>
 internal sealed class LogIndex(long cacheBytesMax)
 {
-    /// <summary>Followers and the continuous backup read an entry within this time. Payloads that stayed longer would
-    /// make every garbage collection copy them, and then cause full collections.</summary>
-    public const int CachedSecondsMax = 12;
-
     private readonly Dictionary<ulong, LogStream> _streams = [];
     private readonly LogSlotPool _slots = new();
 
@@ -71,10 +67,10 @@ internal sealed class LogIndex(long cacheBytesMax)
     }
 
     /// <summary>The next entry evicts the payloads that are too old by now.</summary>
-    public void NoteSecond()
+    public void NoteSecond(int cachedSeconds)
     {
         _earlierTotalBytes.Enqueue(_totalBytes);
-        if (_earlierTotalBytes.Count >= CachedSecondsMax)
+        while (_earlierTotalBytes.Count >= cachedSeconds)
             _outdatedBytes = _earlierTotalBytes.Dequeue();
     }
 

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using ShardStore.Storage.Files;
 
@@ -9,6 +10,7 @@ namespace ShardStore.Storage.Log;
 internal sealed class LogScrub(AppendLog log, ulong salt) : IScrub
 {
     private const int PieceBytes = 64 * 1024;
+    private byte[]? _buffer;
     private LogSegmentWindow? _window;
     private ulong _number;
     private int _offset;
@@ -35,7 +37,12 @@ internal sealed class LogScrub(AppendLog log, ulong salt) : IScrub
         return read;
     }
 
-    public void Dispose() => _window = null;
+    public void Dispose()
+    {
+        if (_buffer is not null)
+            ArrayPool<byte>.Shared.Return(_buffer);
+        (_buffer, _window) = (null, null);
+    }
 
     private LogSegment? BeginNext()
     {
@@ -59,7 +66,8 @@ internal sealed class LogScrub(AppendLog log, ulong salt) : IScrub
         var from = _offset;
         try
         {
-            _window ??= new LogSegmentWindow(segment.File);
+            _buffer ??= ArrayPool<byte>.Shared.Rent(LogSegmentWindow.WindowBytes);
+            _window ??= new LogSegmentWindow(segment.File, _buffer);
             do
                 _offset += _offset == 0 ? ReadHeader(segment) : ReadBatch(segment);
             while (_offset < _end && _offset - from < bytesMax);

@@ -5,12 +5,12 @@ namespace ShardStore.Storage.Log;
 
 /// <summary>Reads a segment front to back through a buffer, so that small batches do not cost a system call each.
 /// </summary>
-internal sealed class LogSegmentWindow(IFile file)
+internal sealed class LogSegmentWindow(IFile file, byte[]? buffer = null)
 {
-    private const int WindowBytes = 1024 * 1024;
+    public const int WindowBytes = 1024 * 1024;
 
     // Not longer than the file: a start reads every segment, and most logs of tests are small.
-    private byte[] _bytes = new byte[Math.Min(WindowBytes, file.Length)];
+    private byte[] _bytes = buffer ?? new byte[Math.Min(WindowBytes, file.Length)];
     private long _start;
     private int _count;
 

@@ -52,14 +52,14 @@ public sealed class DiskFileSystemTests : IDisposable
     }
 
     [Theory]
-    [InlineData(LogIndex.CachedSecondsMax - 1, 0)]
-    [InlineData(LogIndex.CachedSecondsMax, 1)]
+    [InlineData(11, 0)]
+    [InlineData(12, 1)]
     public void Only_old_entries_leave_a_cache_that_has_room(int seconds, int diskReads)
     {
         using var log = AppendLog.Open(_files, _directory, new AppendLogOptions { SegmentBytes = 64 * 1024 });
         CommitOne(log, 1);
         for (var second = 0; second < seconds; second++)
-            log.NoteSecond();
+            log.NoteSecond(cachedSeconds: 12);
         CommitOne(log, 2);
 
         LogModel.Describe(log);

@@ -12,6 +12,8 @@ public sealed class ArchiveHold(AppendLog log, IDiskSpace space, ReplicaHostOpti
     private volatile IReadOnlyDictionary<int, ulong>? _released;
     private volatile IReadOnlyDictionary<int, ulong>? _uploaded;
 
+    public bool IsActive => _released is not null;
+
     /// <param name="released">The last entry of each shard that the backup no longer needs, or null if there is no
     /// backup.</param>
     public void Update(IReadOnlyDictionary<int, ulong>? released) => _released = released;
