@@ -40,6 +40,9 @@ internal sealed class SpeedEvidence
     /// <summary>One or two expensive shards say nothing about their node.</summary>
     private const int ShardsPerNodeMin = 3;
 
+    /// <summary>Fewer shards cannot show that the costs have changed everywhere.</summary>
+    private const int WitnessesMin = 3;
+
     private const int TransfersMax = 256;
     private const int TransferAgeSamplesMax = 3_600;
 
@@ -48,12 +51,17 @@ internal sealed class SpeedEvidence
     private readonly Dictionary<NodeId, (double Attributed, double Process)> _cores = [];
     private long _sample;
 
+    /// <summary>The factor by which the costs of all shards have changed, for example through the compiler or the
+    /// neighbors on a host. Costs are recorded without it, or a transfer would blame it on the new leader.</summary>
+    private double _drift = 1;
+
     public void Observe(ClusterSnapshot second)
     {
         _sample++;
         var index = NodeIndex.Of(second.Nodes.AsSpan());
         var tenures = _shards.Follow(second.Shards);
         var attributed = new double[second.Nodes.Length];
+        MeasureDrift(second, tenures);
         for (var i = 0; i < tenures.Length; i++)
         {
             var shard = second.Shards[i];
@@ -86,6 +94,24 @@ internal sealed class SpeedEvidence
     public List<SpeedComparison> Comparisons(ClusterSnapshot second) =>
         [.. _transfers.Select(transfer => transfer.Comparison), .. BetweenShards(second)];
 
+    private static bool IsMeasured(ShardLoad shard) => shard.Demand.OpsPerSecond >= OpsMin
+        && shard.AttributedCpuCores > 0 && RequestMix.WorkOf(shard.Demand) > 0;
+
+    private void MeasureDrift(ClusterSnapshot second, ReadOnlySpan<(Tenure Current, Tenure Previous)> tenures)
+    {
+        var (sum, witnesses) = (0.0, 0);
+        for (var i = 0; i < tenures.Length; i++)
+        {
+            var (shard, tenure) = (second.Shards[i], tenures[i].Current);
+            if (tenure.Node != shard.Leader || tenure.Count < BeforeTransferSamplesMin || !IsMeasured(shard))
+                continue;
+            sum += shard.AttributedCpuCores!.Value / RequestMix.WorkOf(shard.Demand) / Math.Exp(tenure.LogCost);
+            witnesses++;
+        }
+        if (witnesses >= WitnessesMin)
+            _drift = sum / witnesses;
+    }
+
     private void Observe(ref Tenure current, ref Tenure previous, ShardLoad shard, NodeLoad leader)
     {
         if (current.Node != leader.Id || leader.IsStarting)
@@ -93,10 +119,9 @@ internal sealed class SpeedEvidence
             previous = leader.IsStarting ? default : current;
             current = new Tenure { Node = leader.Id, Count = -SettlingSamples };
         }
-        if (!leader.IsSteady || leader.Utilization.Cpu < UtilizationMin || shard.Demand.OpsPerSecond < OpsMin
-            || shard.AttributedCpuCores is not > 0)
+        if (!leader.IsSteady || leader.Utilization.Cpu < UtilizationMin || !IsMeasured(shard))
             return;
-        current.Add(shard, leader.Utilization.Cpu);
+        current.Add(shard, leader.Utilization.Cpu, _drift);
         if (current.Count < AfterTransferSamples || previous.Count < BeforeTransferSamplesMin)
             return;
         var logRatio = current.LogCost - previous.LogCost;
@@ -148,13 +173,12 @@ internal sealed class SpeedEvidence
 
         public readonly bool HasSameWork(in Tenure other) => AreWithin(SameWorkFactor, _work, other._work);
 
-        public void Add(ShardLoad shard, double utilization)
+        public void Add(ShardLoad shard, double utilization, double drift)
         {
-            var work = RequestMix.WorkOf(shard.Demand);
-            if (work <= 0 || (Count = Math.Min(Count + 1, Samples)) <= 0)
+            if ((Count = Math.Min(Count + 1, Samples)) <= 0)
                 return;
-            _cores += (shard.AttributedCpuCores!.Value - _cores) / Count;
-            _work += (work - _work) / Count;
+            _cores += ((shard.AttributedCpuCores!.Value / drift) - _cores) / Count;
+            _work += (RequestMix.WorkOf(shard.Demand) - _work) / Count;
             Utilization += (utilization - Utilization) / Count;
         }
     }

@@ -24,6 +24,11 @@ internal static class VisibleGain
     /// <summary>A gain is small if it is less than this part of the node's largest shard.</summary>
     private const double SmallShare = 0.25;
 
+    /// <summary>An action is a precaution unless the load exceeds the limit by this part of its spread. It may well be
+    /// in vain, so its gain is small below this part of the largest shard, and that of a copy always is.</summary>
+    private const double PrecautionSigmas = 0.25;
+    private const double SmallPrecautionShare = 0.6;
+
     public static bool IsShownBy(Round round, PlannedAction action)
     {
         var (state, (_, source, target, _)) = (round.State, action.Away);
@@ -105,6 +110,10 @@ internal static class VisibleGain
         foreach (var shard in state.ShardsOf(source))
             largest = Math.Max(largest, curves.Amount(shard, state.HolderRole(shard, source), span));
         var error = Math.Max(GainSigmas * NoiseOf(curves, source), spread);
-        return Math.Max(least, Math.Min(error, SmallShare * largest / curves.Capacity(source)));
+        var isPrecaution = load < curves.Limit + (PrecautionSigmas * spread);
+        if (isPrecaution && action.Slower.Kind.CopiesData())
+            return Math.Max(least, error);
+        var small = (isPrecaution ? SmallPrecautionShare : SmallShare) * largest / curves.Capacity(source);
+        return Math.Max(least, Math.Min(error, small));
     }
 }

@@ -72,6 +72,19 @@ public class NodeSpeedsTests
         Assert.Equal([1, 1, 1], Speeds[1..]);
     }
 
+    [Theory]
+    [InlineData(0.4)]
+    [InlineData(2.5)]
+    public void Transfers_while_the_costs_change_on_all_nodes_change_no_speed(double factor)
+    {
+        Pass(80, (_, _) => 1);
+
+        (_leaders[1], _leaders[2], _leaders[3], _leaders[5]) = (1, 1, 1, 1);
+        Pass(80, (_, _) => factor);
+
+        Assert.Equal([1, 1, 1, 1], Speeds);
+    }
+
     [Fact]
     public void A_busy_node_is_not_fast_because_it_batches()
     {

@@ -36,6 +36,21 @@ public class VisibleGainTests
         Assert.Contains(rows, row => row.Explanation.EndsWith("lowers its expected peak from 84.0 % to 83.7 %."));
     }
 
+    [Theory]
+    [InlineData(24, false)]
+    [InlineData(30, true)]
+    public void A_copy_that_gains_less_than_the_noise_waits_until_the_node_is_over_its_limit(int shards, bool copies)
+    {
+        var cluster = new TestCluster().AddNodes(2);
+        for (var shard = 0; shard < shards; shard++)
+            cluster.AddShard(0.032, [1], TestCluster.Flat(0.032));
+        cluster.ChangeNode(1, node => node with { NoiseCores = 0.08 });
+
+        var rows = cluster.Decide().Recommendations;
+
+        Assert.Equal(copies, rows.Any(row => row.Kind == MoveKind.ReplicaMove && !row.Cause.IsForPlacement()));
+    }
+
     [Fact]
     public void Two_nearly_full_nodes_do_not_swap_shards_of_nearly_the_same_load()
     {
