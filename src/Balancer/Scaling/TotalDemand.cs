@@ -48,6 +48,7 @@ public static class TotalDemand
         if (shards.Where(shard => shard.Usage is null).ToArray() is [_, ..] plain && Sum(plain) is var sum)
         {
             var forecast = forecaster.Forecast([sum], ForecastLevels.StepsMax).Series[0].Forecast;
+            forecaster.Pause?.Invoke();
             parts.Add((sum, DailyRange.Narrow(forecast, sum.History.Values, season)));
         }
         var steps = parts.TrueForAll(part => part.First.History.Count >= season)
@@ -55,7 +56,10 @@ public static class TotalDemand
             : ForecastLevels.StepsMax;
         var values = new double[steps * ForecastLevels.Count];
         foreach (var (series, forecast) in parts)
+        {
+            forecaster.Pause?.Invoke();
             Add(values, series, forecast);
+        }
         return parts[^1].Second with { Values = values };
     }
 

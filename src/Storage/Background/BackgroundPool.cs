@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 
 namespace ShardStore.Storage.Background;
 
@@ -83,6 +84,7 @@ public sealed class BackgroundPool
 
     /// <summary>For a step that keeps requests from a store, and so must not wait once it has taken the store. If the
     /// answer is true, the caller passes the step to <see cref="RunNow"/>.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public bool TryAdmit(WorkPriority priority)
     {
         lock (_gate)
@@ -174,7 +176,9 @@ public sealed class BackgroundPool
         return step;
     }
 
-    /// <summary>Only one thread waits for the budget, because waking up costs CPU too.</summary>
+    /// <summary>Only one thread waits for the budget, because waking up costs CPU too. With this and
+    /// <see cref="TryAdmit"/> inlined, optimizing <see cref="Take"/> delays a small container's requests.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private void Wait(long waitMicros)
     {
         if (waitMicros == long.MaxValue || _isPolled)

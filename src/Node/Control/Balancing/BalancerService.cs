@@ -32,7 +32,7 @@ public sealed class BalancerService(
     private readonly PolicyInForce _policy = new();
     private readonly LearningInForce _learning = new(telemetry, loads);
     private readonly RecommendationKeeper _recommendations = new(loads);
-    private readonly ScalePlanning _scaling = new(loads);
+    private readonly ScalePlanning _scaling = new(loads) { Pause = () => models.Pause?.Invoke() };
     private readonly TenantPlanning _tenants = new(loads, series);
     private TenantRound _tenantRound = TenantRound.None;
     private ControllerRound? _latest;

@@ -56,6 +56,9 @@ internal sealed class ScalePlanning(LoadKeeper loads)
     private StepForecast? _step;
     private ScaleOutlook? _last;
 
+    /// <summary>Is called between the steps of a plan, and may block.</summary>
+    public Action? Pause { get; init; }
+
     /// <summary>Null if scaling is off.</summary>
     public ScaleOutlook? Plan(
         MetaView view, ControllerRound round, IReadOnlyList<SeriesView> series, Func<QuantileForecast> forecast,
@@ -74,7 +77,9 @@ internal sealed class ScalePlanning(LoadKeeper loads)
             (_known, _step) = (known, series.Count > 0 ? ForecastStep(snapshot, series, forecast) : null);
         else if (policy.Scaling.Mode == ScalingMode.Recommend && IsCurrent(view, round))
             return _last;
+        Pause?.Invoke();
         _samples.AddCosts(view, snapshot, round.AtMs);
+        Pause?.Invoke();
         return _last = OutlookOf(view, round, tenants);
     }
 
@@ -162,9 +167,13 @@ internal sealed class ScalePlanning(LoadKeeper loads)
     {
         var total = TotalDemand.Sum(series).History;
         var steps = (int)Math.Ceiling(ScalePlanner.LookBackSeconds(snapshot.Policy) / loads.StepSeconds);
+        Pause?.Invoke();
+        var ops = snapshot.Policy.Mode == BalancerMode.Reactive ? null : forecast();
+        Pause?.Invoke();
+        ops = ops is null ? null : ShortPeaks.Widen(ops, Minutes(series));
+        Pause?.Invoke();
         return new StepForecast(
-            snapshot.Policy.Mode == BalancerMode.Reactive ? null : ShortPeaks.Widen(forecast(), Minutes(series)),
-            Highest(steps), Highest((int)(loads.SeasonMs / 1000 / loads.StepSeconds)),
+            ops, Highest(steps), Highest((int)(loads.SeasonMs / 1000 / loads.StepSeconds)),
             PeakOf(total, snapshot.Nodes.Average(node => node.CapacityCores)));
 
         double Highest(int count) => total.Values[^Math.Min(count, total.Count)..].ToArray().Max();

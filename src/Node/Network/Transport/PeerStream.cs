@@ -1,5 +1,7 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
+using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
@@ -110,19 +112,13 @@ public sealed class PeerStream : ConnectionContext
         {
             while (true)
             {
-                var read = await _sending.Reader.ReadAsync(_closed.Token).ConfigureAwait(false);
+                var read = await ReadUnsentAsync().ConfigureAwait(false);
                 var rest = read.Buffer;
                 while (!rest.IsEmpty)
                 {
-                    long room;
-                    while ((room = Interlocked.Read(ref _room)) <= 0)
+                    while (Interlocked.Read(ref _room) <= 0)
                         await _hasRoom.WaitAsync(_closed.Token).ConfigureAwait(false);
-                    var part = rest.Slice(0, Math.Min(Math.Min(room, PartBytesMax), rest.Length));
-                    Interlocked.Add(ref _room, -part.Length);
-                    Interlocked.CompareExchange(ref _askedAtMs, Environment.TickCount64, 0);
-                    if (!_streams.Send(_key, PeerStreams.Kind.Bytes, System.Buffers.BuffersExtensions.ToArray(part)))
-                        throw new ConnectionAbortedException($"node {Node} cannot be reached");
-                    rest = rest.Slice(part.End);
+                    rest = SendPart(rest);
                 }
                 _sending.Reader.AdvanceTo(read.Buffer.End);
                 if (read.IsCompleted)
@@ -146,7 +142,7 @@ public sealed class PeerStream : ConnectionContext
         {
             await foreach (var bytes in _arrived.Reader.ReadAllAsync(_closed.Token).ConfigureAwait(false))
             {
-                var flushed = await _received.Writer.WriteAsync(bytes, _closed.Token).ConfigureAwait(false);
+                var flushed = await DeliverAsync(bytes).ConfigureAwait(false);
                 if (flushed.IsCompleted)
                     break;
                 Interlocked.Add(ref _unread, -bytes.Length);
@@ -165,6 +161,24 @@ public sealed class PeerStream : ConnectionContext
         }
         await _received.Writer.CompleteAsync(new ConnectionResetException($"the stream with node {Node} ended"))
             .ConfigureAwait(false);
+    }
+
+    // With these three inlined, optimizing the loops above takes a small container's quota for a third of a second.
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private ValueTask<ReadResult> ReadUnsentAsync() => _sending.Reader.ReadAsync(_closed.Token);
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private ValueTask<FlushResult> DeliverAsync(byte[] bytes) => _received.Writer.WriteAsync(bytes, _closed.Token);
+
+    /// <summary>Returns what is left.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private ReadOnlySequence<byte> SendPart(ReadOnlySequence<byte> unsent)
+    {
+        var part = unsent.Slice(0, Math.Min(Math.Min(Interlocked.Read(ref _room), PartBytesMax), unsent.Length));
+        Interlocked.Add(ref _room, -part.Length);
+        Interlocked.CompareExchange(ref _askedAtMs, Environment.TickCount64, 0);
+        return _streams.Send(_key, PeerStreams.Kind.Bytes, part.ToArray()) ? unsent.Slice(part.End)
+            : throw new ConnectionAbortedException($"node {Node} cannot be reached");
     }
 
     private void End(bool tellPeer)
