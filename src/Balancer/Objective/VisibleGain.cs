@@ -24,8 +24,9 @@ internal static class VisibleGain
     /// <summary>A gain is small if it is less than this part of the node's largest shard.</summary>
     private const double SmallShare = 0.25;
 
-    /// <summary>An action is a precaution unless the load exceeds the limit by this part of its spread. It may well be
-    /// in vain, so its gain is small below this part of the largest shard, and that of a copy always is.</summary>
+    /// <summary>An action is a precaution unless the load exceeds the limit by this part of its spread. That may be a
+    /// false alarm, so a transfer must move this larger part of the largest shard, and a copy must gain more than the
+    /// errors.</summary>
     private const double PrecautionSigmas = 0.25;
     private const double SmallPrecautionShare = 0.6;
 

@@ -34,10 +34,10 @@ internal static class CodeWarmUp
         Run();
         if (admin is not null)
             await AdminWarmUp.RunAsync(admin, stop);
-        // Loading ONNX Runtime takes up to 150 ms of CPU in one step. With less than a core, that delays requests, so
-        // such a node does not wait until its history is long enough, when it has clients.
+        // Loading ONNX Runtime takes up to 150 ms of CPU in one step, which makes requests late on less than a core.
+        // Such a node loads it now, because it will have clients once its history is long enough for the model.
         if (BackgroundPool.Shared.Cores < 1 && !stop.IsCancellationRequested)
-            LstmForecaster.WarmUp(new RoundPacer(static () => true).Pause);
+            LoadForecastLibrary(stop);
     }
 
     /// <summary>Returns the scratch metadata.</summary>
@@ -52,6 +52,16 @@ internal static class CodeWarmUp
         var reply = new ControlReply { Ok = true, Status = status, Copy = new CopyStatus(), Reply = [0] };
         RoundTrip(reply, ControlJson.Default.ControlReply);
         return change.State;
+    }
+
+    private static void LoadForecastLibrary(CancellationToken stop)
+    {
+        var pacer = new RoundPacer(isAwaited: static () => true);
+        LstmForecaster.WarmUp(() =>
+        {
+            if (!stop.IsCancellationRequested)
+                pacer.Pause();
+        });
     }
 
     private static Recommendation PlanRelief()

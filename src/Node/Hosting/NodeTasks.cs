@@ -21,6 +21,7 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
     private Task _searching = Task.CompletedTask;
     private Task _fencing = Task.CompletedTask;
     private Task _configuring = Task.CompletedTask;
+    private Task _warming = Task.CompletedTask;
 
     public Task Controller { get; private set; } = Task.CompletedTask;
 
@@ -68,12 +69,14 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
         await _configuring;
     }
 
-    /// <summary>Also waits for the tasks that start the backup and open the stores.</summary>
+    /// <summary>Also waits for the tasks that start the backup and open the stores, and for the warm-up, which may be
+    /// loading a native library.</summary>
     public async Task CancelAsync()
     {
         await StopAcceptingAsync();
         await _archiving;
         await _opening;
+        await _warming;
         await node.Opening.StopAsync();
     }
 
@@ -131,11 +134,11 @@ internal sealed class NodeTasks(NodeRuntime node) : IDisposable
             ControllerLog.OpenToOthers(node.Logger, exposed.ToString());
         var watching = BackgroundLoop.RestartOnFailureAsync(
             "stall detection", () => node.Stalls.RunAsync(stop), node.Logger, stop);
-        var warming = BackgroundLoop.RestartOnFailureAsync(
+        _warming = BackgroundLoop.RestartOnFailureAsync(
             "code warm-up", () => CodeWarmUp.RunLaterAsync(node.Admin?.EndPoint, stop), node.Logger, stop);
         if (redis is not null)
             await redis.AnnounceAsync(stop);
         // A listener completes before the node stops only if it has failed.
-        await await Task.WhenAny(Task.WhenAll(watching, warming), node.Resp.Completion);
+        await await Task.WhenAny(Task.WhenAll(watching, _warming), node.Resp.Completion);
     }
 }
