@@ -55,7 +55,8 @@ internal static class CheckpointRecovery
         }
     }
 
-    private static void ReadSegment(ShardLog log, CheckpointManifest manifest, int segment, long head, Action<int>? wait)
+    private static void ReadSegment(
+        ShardLog log, CheckpointManifest manifest, int segment, long head, Action<int>? wait)
     {
         using SegmentFiles files = new(log.Directory, log.Shape.Segments, segment, segment);
         byte[] buffer = ArrayPool<byte>.Shared.Rent(manifest.PageBytes);
