@@ -188,6 +188,7 @@ public sealed class NodeRuntime : IAsyncDisposable
         HasStarted = true;
         UpdatePeers();
         Loops.Start();
+        Transport.Start();
         Core.Meta.Consensus.Start();
         Tasks.Start();
     }

@@ -45,7 +45,7 @@ internal static class NodeStartup
             await SettingsInForce.CheckAsync(options, node.Core.Meta.State, stop);
             await DirectoryMigration.RunAsync(node, node.NewTransportOptions(), stop);
             node.Opening.Start();
-            PortBinding.Bind("peer-listen", options.PeerListen, node.Transport.Start);
+            PortBinding.Bind("peer-listen", options.PeerListen, node.Transport.Listen);
             node.Resp.Listen();
             var source = node.AdminSource = new NodeAdminSource(node);
             node.Admin = await PortBinding.BindAsync(

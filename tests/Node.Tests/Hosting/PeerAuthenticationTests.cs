@@ -95,6 +95,7 @@ public sealed class PeerAuthenticationTests : IDisposable
         };
         var transport = new TcpPeerTransport(
             options, new RecordingReceiver(), new QueuedUtilization(), NullLogger.Instance);
+        transport.Listen();
         transport.Start();
         transport.SetPeers([new PeerAddress(1, "n1", "127.0.0.1", member.Options.PeerAnnounce.Port)]);
         return transport;

@@ -150,6 +150,7 @@ public sealed class TlsPeerTests : IDisposable
                     UnacknowledgedMsMax = 60_000,
                 },
                 Receiver, new QueuedUtilization(), Log);
+            Transport.Listen();
             Transport.Start();
             Address = new PeerAddress(node, $"n{node}", "127.0.0.1", Transport.ListenEndpoint!.Port);
         }

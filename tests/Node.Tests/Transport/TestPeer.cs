@@ -28,6 +28,7 @@ internal sealed class TestPeer : IAsyncDisposable
             UnacknowledgedMsMax = 60_000,
         };
         Transport = new TcpPeerTransport(options, Receiver, Utilization, Log);
+        Transport.Listen();
         Transport.Start();
         Sender = Transport.ForLoop();
         Address = new PeerAddress(node, options.Name, "127.0.0.1", Transport.ListenEndpoint!.Port);

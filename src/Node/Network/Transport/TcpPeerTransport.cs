@@ -63,23 +63,29 @@ public sealed class TcpPeerTransport : IAsyncDisposable
     public event Action<int, string>? TurnedAway;
 
     /// <summary>Where peers reach this node; the port is the real one when 0 was asked for. Set by
-    /// <see cref="Start"/>.</summary>
+    /// <see cref="Listen"/>.</summary>
     public IPEndPoint? ListenEndpoint { get; private set; }
 
     /// <summary>Ends with an exception when the accept loop dies: the node must not go on unreachable.</summary>
     public Task Accepting { get; private set; } = Task.CompletedTask;
 
-    /// <summary>Binds and begins to accept. Throws SocketException when the address is taken.</summary>
-    public void Start()
+    /// <summary>Peers that connect wait until <see cref="Start"/>. Throws SocketException when the address is taken.
+    /// </summary>
+    public void Listen()
     {
         _listener = DualStack.NewListener(_options.Listen);
         _listener.Bind(_options.Listen);
         _listener.Listen();
         ListenEndpoint = (IPEndPoint)_listener.LocalEndPoint!;
         TransportLog.Listening(_log, ListenEndpoint.ToString());
+    }
+
+    /// <summary>Begins to accept. The loops must be running, because only its loop can close a connection.</summary>
+    public void Start()
+    {
         _ownLoop?.Start();
         Accepting = AcceptLoop.RunAsync(
-            _listener, Accept, reason => TransportLog.AcceptFailed(_log, reason), _stop.Token);
+            _listener!, Accept, reason => TransportLog.AcceptFailed(_log, reason), _stop.Token);
     }
 
     /// <summary>Replaces the set of peers: new ones are dialled or awaited, missing ones disconnected.</summary>
