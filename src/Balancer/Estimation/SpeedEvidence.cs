@@ -43,12 +43,20 @@ internal sealed class SpeedEvidence
     /// <summary>Fewer shards cannot show that the costs have changed everywhere.</summary>
     private const int WitnessesMin = 3;
 
+    /// <summary>A shard whose cost has changed by this factor more or less than the median has changed by itself.
+    /// </summary>
+    private const double OwnChangeFactor = 3;
+
+    /// <summary>Below one, because the errors of the estimates would otherwise add up without bound.</summary>
+    private const double DriftExponent = 0.99;
+
     private const int TransfersMax = 256;
     private const int TransferAgeSamplesMax = 3_600;
 
     private readonly ShardTable<(Tenure Current, Tenure Previous)> _shards = new();
     private readonly List<(SpeedComparison Comparison, long Sample)> _transfers = [];
     private readonly Dictionary<NodeId, (double Attributed, double Process)> _cores = [];
+    private readonly List<double> _costChanges = [];
     private long _sample;
 
     /// <summary>The factor by which the costs of all shards have changed, for example through the compiler or the
@@ -99,17 +107,22 @@ internal sealed class SpeedEvidence
 
     private void MeasureDrift(ClusterSnapshot second, ReadOnlySpan<(Tenure Current, Tenure Previous)> tenures)
     {
-        var (sum, witnesses) = (0.0, 0);
+        _costChanges.Clear();
         for (var i = 0; i < tenures.Length; i++)
         {
             var (shard, tenure) = (second.Shards[i], tenures[i].Current);
             if (tenure.Node != shard.Leader || tenure.Count < BeforeTransferSamplesMin || !IsMeasured(shard))
                 continue;
-            sum += shard.AttributedCpuCores!.Value / RequestMix.WorkOf(shard.Demand) / Math.Exp(tenure.LogCost);
-            witnesses++;
+            var cost = shard.AttributedCpuCores!.Value / RequestMix.WorkOf(shard.Demand);
+            _costChanges.Add(cost / Math.Exp(tenure.LogCost));
         }
-        if (witnesses >= WitnessesMin)
-            _drift = sum / witnesses;
+        if (_costChanges.Count < WitnessesMin)
+            return;
+        _costChanges.Sort();
+        var median = _costChanges[_costChanges.Count / 2];
+        // The recorded costs are means, and the median of skewed samples would always be below them.
+        var common = _costChanges.Where(change => AreWithin(OwnChangeFactor, change, median)).Average();
+        _drift = Math.Pow(common, DriftExponent);
     }
 
     private void Observe(ref Tenure current, ref Tenure previous, ShardLoad shard, NodeLoad leader)

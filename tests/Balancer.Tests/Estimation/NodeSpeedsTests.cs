@@ -86,6 +86,19 @@ public class NodeSpeedsTests
     }
 
     [Fact]
+    public void Transfers_while_another_shard_becomes_expensive_change_no_speed()
+    {
+        _leaders = _leaders[..12];
+        Pass(80, (_, _) => 1);
+
+        (_leaders[1], _leaders[2], _leaders[5]) = (1, 1, 1);
+        Pass(4, (_, _) => 1);
+        Pass(25, (shard, _) => shard == 3 ? 60 : 1);
+
+        Assert.Equal([1, 1, 1, 1], Speeds);
+    }
+
+    [Fact]
     public void A_busy_node_is_not_fast_because_it_batches()
     {
         Pass(200, (_, node) => node == 1 ? 0.4 : 1, utilization: node => node == 1 ? 0.9 : 0.3);
