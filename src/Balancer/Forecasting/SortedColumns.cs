@@ -25,7 +25,8 @@ internal static class SortedColumns
                     var end = Math.Min(first + apart, count - apart);
                     for (var row = first; row < end; row++)
                     {
-                        if (row / (2 * size) == (row + apart) / (2 * size))
+                        // Both rows are in the same run of twice the size, which is a power of two.
+                        if ((row ^ (row + apart)) < 2 * size)
                         {
                             Order(rows.Slice(row * width, width), rows.Slice((row + apart) * width, width));
                         }

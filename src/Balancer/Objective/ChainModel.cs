@@ -34,10 +34,15 @@ internal sealed class ChainModel
     private readonly int _source;
     private readonly bool _isImmediate;
     private readonly int _span;
+
+    // These have a place for each resource of each node.
     private readonly double[] _loads;
+    private readonly double[] _limits;
+    private readonly double[] _excesses;
     private readonly double[] _initial;
+
     private readonly double[] _initialExcess;
-    private readonly List<ChainStep>?[] _steps;
+    private readonly ChainStep[]?[] _steps;
     private readonly int[] _emptiest;
     private readonly int[] _larger;
 
@@ -54,7 +59,9 @@ internal sealed class ChainModel
         _resources = Array.FindAll(
             _state.Resources, curves => Array.Exists(nodes, node => double.IsFinite(curves.Capacity(node))));
         _initial = [.. nodes.SelectMany(node => _resources.Select(curves => curves.Median(node, _span)))];
-        (_loads, _steps) = ([.. _initial], new List<ChainStep>?[nodes.Length]);
+        (_loads, _steps) = ([.. _initial], new ChainStep[]?[nodes.Length]);
+        _limits = [.. nodes.SelectMany(_ => _resources.Select(curves => curves.Limit))];
+        _excesses = [.. _loads.Select((load, place) => ExcessOf(place, load))];
         _initialExcess = Array.ConvertAll(nodes, Excess);
         _emptiest = [.. round.Emptiest.Where(_state.Traits.IsUsable).OrderBy(Fullness)];
         _larger = Array.FindAll(_emptiest, node => Array.Exists(_resources, curves =>
@@ -64,6 +71,8 @@ internal sealed class ChainModel
     }
 
     public int Source => _source;
+
+    public int ShardCount => _state.Shards.Length;
 
     /// <inheritdoc cref="Round.Pause"/>
     public Action? Pause => _round.Pause;
@@ -75,7 +84,7 @@ internal sealed class ChainModel
     {
         var sum = 0.0;
         for (var at = 0; at < _resources.Length; at++)
-            sum += ExcessOf(at, _loads[(node * _resources.Length) + at]);
+            sum += _excesses[(node * _resources.Length) + at];
         return sum;
     }
 
@@ -86,10 +95,7 @@ internal sealed class ChainModel
     {
         var gain = 0.0;
         foreach (var (place, change) in step.Changes)
-        {
-            var resource = place % _resources.Length;
-            gain += ExcessOf(resource, _loads[place]) - ExcessOf(resource, _loads[place] + change);
-        }
+            gain += _excesses[place] - ExcessOf(place, _loads[place] + change);
         return gain;
     }
 
@@ -108,12 +114,12 @@ internal sealed class ChainModel
     public void Apply(ChainStep step, int sign)
     {
         foreach (var (place, change) in step.Changes)
-            _loads[place] += sign * change;
+            _excesses[place] = ExcessOf(place, _loads[place] += sign * change);
     }
 
     /// <summary>Includes steps that only have to wait, so that a chain which has begun is not given up for another.
     /// </summary>
-    public List<ChainStep> StepsOff(int node) => _steps[node] ??=
+    public ChainStep[] StepsOff(int node) => _steps[node] ??=
     [
         .. _state.ShardsOf(node).ToArray().Where(shard => !_round.IsHeld(shard))
             .Where(shard => !_isImmediate || _state.Leader(shard) == node)
@@ -224,9 +230,9 @@ internal sealed class ChainModel
     private double Fullness(int node) =>
         _resources.Select((curves, at) => _loads[(node * _resources.Length) + at] - curves.Limit).Max();
 
-    private double ExcessOf(int resource, double load)
+    private double ExcessOf(int place, double load)
     {
-        var excess = double.MaxNative(0, load + Margin - _resources[resource].Limit);
+        var excess = double.MaxNative(0, load + Margin - _limits[place]);
         return excess * (1 + (SquareFactor * excess));
     }
 }

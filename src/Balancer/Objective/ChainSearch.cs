@@ -16,14 +16,15 @@ internal sealed class ChainSearch
     private readonly int _source;
     private readonly List<ChainStep> _chain = [];
     private readonly List<int> _touched = [];
-    private readonly List<(double Gain, int Place)>[] _ranked = [.. s_widths.Select(_ => new List<(double, int)>())];
+    private readonly bool[] _isInChain;
     private ChainStep[] _best = [];
     private double _bestGain;
     private double _gainMax;
 
     /// <param name="model">Of a node whose median exceeds a limit.</param>
     /// <param name="budget">How many steps may be weighed.</param>
-    public ChainSearch(ChainModel model, int budget) => (_model, _source, Budget) = (model, model.Source, budget);
+    public ChainSearch(ChainModel model, int budget) =>
+        (_model, _source, Budget, _isInChain) = (model, model.Source, budget, new bool[model.ShardCount]);
 
     /// <summary>What is left of it.</summary>
     public int Budget { get; private set; }
@@ -42,44 +43,66 @@ internal sealed class ChainSearch
 
     private void Extend(double gain, double cost, int length)
     {
-        var (depth, fullest) = (_chain.Count, _touched.MaxBy(_model.Unsolved));
-        if (depth == length || Budget <= 0 || _model.Unsolved(fullest) <= 0)
+        if (Budget <= 0 || FullestUnsolved() is not { } fullest)
             return;
-        var (steps, ranked) = (_model.StepsOff(fullest), _ranked[depth]);
-        ranked.Clear();
-        for (var place = 0; place < steps.Count; place++)
+        var (steps, isLast) = (_model.StepsOff(fullest), _chain.Count + 1 == length);
+        Span<(double Gain, int Place)> best = stackalloc (double, int)[s_widths[_chain.Count]];
+        var count = 0;
+        for (var place = 0; place < steps.Length; place++)
         {
-            if (_gainMax - cost - steps[place].Cost > _bestGain && !IsInChain(steps[place].Shard))
-                ranked.Add((_model.GainOf(steps[place]) - steps[place].Cost, place));
+            var step = steps[place];
+            if (_gainMax - cost - step.Cost <= _bestGain || _isInChain[step.Shard])
+                continue;
+            var stepGain = _model.GainOf(step) - step.Cost;
+            if (!isLast || gain + stepGain > _bestGain)
+                count = Rank(best, count, (stepGain, place));
         }
-        Budget -= steps.Count;
+        Budget -= steps.Length;
         _model.Pause?.Invoke();
-        ranked.Sort(static (a, b) => (b.Gain, a.Place).CompareTo((a.Gain, b.Place)));
-        for (var i = 0; i < Math.Min(ranked.Count, s_widths[depth]); i++)
-            Follow(steps[ranked[i].Place], gain + ranked[i].Gain, cost, length);
+        foreach (var (stepGain, place) in best[..count])
+        {
+            _chain.Add(steps[place]);
+            if (!isLast)
+                Follow(steps[place], gain + stepGain, cost, length);
+            else if (gain + stepGain > _bestGain)
+                Consider(gain + stepGain);
+            _chain.RemoveAt(_chain.Count - 1);
+        }
+    }
+
+    /// <summary>Keeps the best steps in their order, the earlier of equal ones first, and returns how many there are.
+    /// </summary>
+    private static int Rank(Span<(double Gain, int Place)> best, int count, (double Gain, int Place) step)
+    {
+        if (count == best.Length && step.Gain <= best[^1].Gain)
+            return count;
+        var at = Math.Min(count, best.Length - 1);
+        for (; at > 0 && best[at - 1].Gain < step.Gain; at--)
+            best[at] = best[at - 1];
+        best[at] = step;
+        return Math.Min(count + 1, best.Length);
     }
 
     private void Follow(ChainStep step, double gain, double cost, int length)
     {
-        _chain.Add(step);
         _touched.Add(step.Moves[^1].To);
-        if (_chain.Count == length && gain > _bestGain)
-            Consider(gain);
+        _isInChain[step.Shard] = true;
         _model.Apply(step, 1);
         Extend(gain, cost + step.Cost, length);
         _model.Apply(step, -1);
+        _isInChain[step.Shard] = false;
         _touched.RemoveAt(_touched.Count - 1);
-        _chain.RemoveAt(_chain.Count - 1);
     }
 
-    private bool IsInChain(int shard)
+    private int? FullestUnsolved()
     {
-        foreach (var step in _chain)
+        (int? fullest, var most) = (null, 0.0);
+        foreach (var node in _touched)
         {
-            if (step.Shard == shard)
-                return true;
+            if (_model.Unsolved(node) is var unsolved && unsolved > most)
+                (fullest, most) = (node, unsolved);
         }
-        return false;
+        return fullest;
     }
 
     /// <summary>All steps of the chain but the last have been applied.</summary>
