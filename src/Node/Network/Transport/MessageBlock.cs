@@ -11,6 +11,9 @@ internal sealed class MessageBlock
 
     private static readonly ConcurrentBag<MessageBlock> s_free = [];
 
+    /// <summary>Reading the bag's own count would lock it for all threads.</summary>
+    private static int s_freeCount;
+
     private readonly FrameBuffer _bytes = new();
     private GroupMessage? _large;
 
@@ -42,13 +45,21 @@ internal sealed class MessageBlock
             _bytes.Written.CopyTo(frame.Take(Length));
     }
 
-    public static MessageBlock Rent() => s_free.TryTake(out var block) ? block : new MessageBlock();
+    public static MessageBlock Rent()
+    {
+        if (!s_free.TryTake(out var block))
+            return new MessageBlock();
+        Interlocked.Decrement(ref s_freeCount);
+        return block;
+    }
 
     public void Return()
     {
         _bytes.Reset();
         (_large, Length, Count) = (null, 0, 0);
-        if (s_free.Count < FreeMax)
-            s_free.Add(this);
+        if (Volatile.Read(ref s_freeCount) >= FreeMax)
+            return;
+        Interlocked.Increment(ref s_freeCount);
+        s_free.Add(this);
     }
 }
