@@ -56,11 +56,13 @@ public sealed class BugHunt(SimulationArguments options)
 
     private static string? RunTest(PlantedBug bug, (string Project, string Name) test)
     {
+        // `dotnet test` would start three processes, and discover all tests twice.
         var (_, output) = Command.Run(
-            DocPages.Root, TimeSpan.FromMinutes(30), "env", $"{BugSwitch.Variable}={bug.Name}", "dotnet", "test",
-            PlantedBuild.CopyOf(test.Project), "--filter", $"FullyQualifiedName~{test.Name}");
-        return output.Split('\n').Select(line => line.Trim())
-            .FirstOrDefault(line => line.StartsWith("Failed ShardStore.", StringComparison.Ordinal));
+            DocPages.Root, TimeSpan.FromMinutes(30), "env", $"{BugSwitch.Variable}={bug.Name}", "dotnet",
+            PlantedBuild.CopyOf(test.Project), "-method", $"*{test.Name}*", "-stopOnFail", "-noColor");
+        return output.Split('\n').Select(line => line.Trim()).FirstOrDefault(line =>
+            line.StartsWith("ShardStore.", StringComparison.Ordinal)
+            && line.EndsWith(" [FAIL]", StringComparison.Ordinal));
     }
 
     private static string? RunKnownSeed(PlantedBug bug)

@@ -52,9 +52,6 @@ public static class PlantedBuild
         }
         Mirror(files, copy);
         var name = Path.GetFileNameWithoutExtension(Directory.GetFiles(project, "*.csproj")[0]);
-        // xUnit runs the tests through this executable.
-        if (!OperatingSystem.IsWindows())
-            File.SetUnixFileMode($"{copy}/{name}", File.GetUnixFileMode($"{built}/{name}"));
         return $"{copy}/{name}.dll";
     }
 
