@@ -56,10 +56,10 @@ public sealed class BugHunt(SimulationArguments options)
 
     private static string? RunTest(PlantedBug bug, (string Project, string Name) test)
     {
-        // `dotnet test` would start three processes, and discover all tests twice.
+        // `dotnet test` would start three processes, and discover all tests twice. One test is too short for profiles.
         var (_, output) = Command.Run(
-            DocPages.Root, TimeSpan.FromMinutes(30), "env", $"{BugSwitch.Variable}={bug.Name}", "dotnet",
-            PlantedBuild.CopyOf(test.Project), "-method", $"*{test.Name}*", "-stopOnFail", "-noColor");
+            DocPages.Root, TimeSpan.FromMinutes(30), "env", $"{BugSwitch.Variable}={bug.Name}", "DOTNET_TieredPGO=0",
+            "dotnet", PlantedBuild.CopyOf(test.Project), "-method", $"*{test.Name}*", "-stopOnFail", "-noColor");
         return output.Split('\n').Select(line => line.Trim()).FirstOrDefault(line =>
             line.StartsWith("ShardStore.", StringComparison.Ordinal)
             && line.EndsWith(" [FAIL]", StringComparison.Ordinal));
