@@ -93,7 +93,7 @@ public class NodeSpeedsTests
 
         (_leaders[1], _leaders[2], _leaders[5]) = (1, 1, 1);
         Pass(4, (_, _) => 1);
-        Pass(25, (shard, _) => shard == 3 ? 60 : 1);
+        Pass(30, (shard, _) => shard == 3 ? 60 : 1);
 
         Assert.Equal([1, 1, 1, 1], Speeds);
     }

@@ -30,8 +30,12 @@ public sealed class StoppedStartTests : IDisposable
     {
         var options = TestCluster.OptionsOf("n1", _directory);
         var node = await NodeRuntime.PrepareAsync(options, _failures.Environment);
+        // The guard of a new initial node would hold the handshakes, unlike that of a node that has joined.
+        node.Transport.Guard = null;
         for (var peer = 2; peer <= Peers; peer++)
             Greet(node.Transport.ListenEndpoint!, new PeerGreeting(peer, $"n{peer}", node.Identity.ClusterId, "disk"));
+        // This holds the start, as stores that open slowly would.
+        await Waiting.LastAsync(TimeSpan.FromSeconds(2));
 
         await node.DisposeAsync().AsTask().WaitAsync(Waiting.EndTimeout);
 
