@@ -43,7 +43,7 @@ internal sealed class SpeedEvidence
     /// <summary>Fewer shards cannot show that the costs have changed everywhere.</summary>
     private const int WitnessesMin = 3;
 
-    /// <summary>A shard whose cost has changed by this factor more or less than the median has changed by itself.
+    /// <summary>A change of a shard's cost that differs from the median change by more than this factor is ignored.
     /// </summary>
     private const double OwnChangeFactor = 3;
 

@@ -56,7 +56,7 @@ public sealed class BugHunt(SimulationArguments options)
 
     private static string? RunTest(PlantedBug bug, (string Project, string Name) test)
     {
-        // `dotnet test` would start three processes, and discover all tests twice. One test is too short for profiles.
+        // `dotnet test` would start three processes, and discover all tests twice. PGO would slow so short a run down.
         var (_, output) = Command.Run(
             DocPages.Root, TimeSpan.FromMinutes(30), "env", $"{BugSwitch.Variable}={bug.Name}", "DOTNET_TieredPGO=0",
             "dotnet", PlantedBuild.CopyOf(test.Project), "-method", $"*{test.Name}*", "-stopOnFail", "-noColor");
