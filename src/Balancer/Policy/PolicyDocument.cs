@@ -47,6 +47,12 @@ public static class PolicyDocument
             : OverlayItems(ItemDefault("tenants")!, listed, "$.tenants")
                 .Deserialize(PolicyJson.Default.ImmutableArrayTenantRules);
 
+    /// <summary>The same for its load profiles.</summary>
+    public static ImmutableArray<UsageProfile> ProfilesOf(string json) =>
+        ReadObject(json)["profiles"] is not JsonArray { Count: > 0 } listed ? []
+            : OverlayItems(ItemDefault("profiles")!, listed, "$.profiles")
+                .Deserialize(PolicyJson.Default.ImmutableArrayUsageProfile);
+
     /// <summary>The same for its topology.</summary>
     public static TopologyRules TopologyOf(string json)
     {
@@ -65,6 +71,10 @@ public static class PolicyDocument
             document[name] = value?.DeepClone();
         return document.ToJsonString(PolicyJson.Default.Options);
     }
+
+    /// <summary>The value of the field <c>profiles</c>, unchecked.</summary>
+    public static JsonArray ToNode(ImmutableArray<UsageProfile> profiles) =>
+        JsonSerializer.SerializeToNode(profiles, PolicyJson.Default.ImmutableArrayUsageProfile)!.AsArray();
 
     /// <summary>The document as it is written, without defaults and unchecked.</summary>
     public static JsonObject ReadObject(string json)

@@ -49,6 +49,7 @@ public sealed class StandbyClusterTests : IDisposable
         (await CtlAsync(two, "promote")).AssertRefused(1, "would be lost");
         (await CtlAsync(one, "reseed", "--from", First, "--key-file", Key, "--yes")).AssertRefused(1, "own backup");
 
+        await SetPolicyAsync(one, "lunch");
         await SwitchOverAsync(one, two);
 
         await AssertConfiguredAsync(two);
@@ -112,15 +113,20 @@ public sealed class StandbyClusterTests : IDisposable
         await Ctl.RunAsync(cluster.AdminPorts[0], "series", "import", path);
     }
 
+    private static async Task SetPolicyAsync(LiveCluster cluster, string window)
+    {
+        var policy = Path.Combine(cluster.Folder, "policy.json");
+        await File.WriteAllTextAsync(policy, $$"""
+            {"format":1,"mode":"off","tenants":[{"name":"shop","users":["web"],"databases":[1]}],
+             "profiles":[{"shards":[1],"windows":[{"name":"{{window}}","start":"12:00","end":"13:00","factor":2}]}]}
+            """);
+        await Ctl.RunAsync(cluster.AdminPorts[0], "policy", "set", policy);
+    }
+
     private static async Task ConfigureAsync(LiveCluster cluster)
     {
         await Ctl.RunAsync(cluster.AdminPorts[0], "changes", "create", "orders", "--match", "order:*");
-        var policy = Path.Combine(cluster.Folder, "policy.json");
-        await File.WriteAllTextAsync(policy, """
-            {"format":1,"mode":"off","tenants":[{"name":"shop","users":["web"],"databases":[1]}],
-             "profiles":[{"shards":[1],"windows":[{"name":"lunch","start":"12:00","end":"13:00","factor":2}]}]}
-            """);
-        await Ctl.RunAsync(cluster.AdminPorts[0], "policy", "set", policy);
+        await SetPolicyAsync(cluster, "noon");
         using var client = await cluster.ConnectStandaloneAsync();
         Assert.DoesNotContain(client.Pipeline(
             "ACL SETUSER web on >secret ~* +@all", $"FUNCTION LOAD {Library}", "CONFIG SET maxmemory 200mb",

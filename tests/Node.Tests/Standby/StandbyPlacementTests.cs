@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Text.Json.Nodes;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Archive;
@@ -74,21 +73,10 @@ public sealed class StandbyPlacementTests
         Assert.Equal(10 / 1.2, load.PeakCores(replicas: 1)!.Value, precision: 3);
     }
 
-    [Fact]
-    public void A_profile_names_the_shards_of_the_standby_that_have_its_slots()
-    {
-        var load = LoadOf(_ => (0, 0), """{ "profiles": [{ "shards": [2] }, { "tag": "a", "shards": [] }] }""");
-        ImmutableArray<StandbyShard> shards =
-            [new(40, 0, s_ranges[0], []), new(41, 0, new(17, 1024, 1500), []), new(42, 0, new(18, 1501, 2047), [])];
-
-        var expected = JsonNode.Parse("""[{ "shards": [41, 42] }, { "tag": "a", "shards": [] }]""");
-        Assert.True(JsonNode.DeepEquals(expected, load.ProfilesFor(shards)));
-    }
-
     private static NodeRecord[] Nodes(int count) => [.. Enumerable.Range(1, count).Select(
         node => new NodeRecord(node, $"n{node}", "", "", 0, 0, 0, $"z{node % 3}", 1, Draining: false))];
 
-    private static PrimaryLoad LoadOf(Func<int, (int Hour, float Cores)> peakOf, string? profiles = null)
+    private static PrimaryLoad LoadOf(Func<int, (int Hour, float Cores)> peakOf)
     {
         var shards = Array.ConvertAll(s_ranges, ShardCores.Idle);
         foreach (var (range, leader, follower) in shards)
@@ -96,7 +84,7 @@ public sealed class StandbyPlacementTests
             var (hour, cores) = peakOf(range.Id);
             (leader[hour], follower[hour]) = (cores, cores / 10);
         }
-        return new(new ArchivedLoad(300, ReplicaCount: 3, shards, []) { PeakCores = 10, Profiles = profiles });
+        return new(new ArchivedLoad(300, ReplicaCount: 3, shards, []) { PeakCores = 10 });
     }
 
     private static StandbyPlacement Place(

@@ -10,15 +10,12 @@ namespace ShardStore.Node.Control.Archive;
 /// <summary>What a standby needs to know about the load of its primary.</summary>
 /// <param name="StepSeconds">The forecast step.</param>
 /// <param name="ReplicaCount">That of the primary.</param>
-/// <param name="Shards">Those that the history and the profiles name.</param>
+/// <param name="Shards">Those that the history names.</param>
 /// <param name="History">A batch of load history.</param>
 internal sealed record ArchivedLoad(int StepSeconds, int ReplicaCount, ShardCores[] Shards, byte[] History)
 {
     /// <inheritdoc cref="ScaleOutlook.PeakCores"/>
     public double? PeakCores { get; init; }
-
-    /// <summary>A policy that has only the load profiles and the tenants that they may name.</summary>
-    public string? Profiles { get; init; }
 }
 
 /// <summary>Writes the load history to the repository after each forecast step. One object has all of it, and a second
@@ -55,23 +52,12 @@ internal sealed class LoadArchiver(BalancerService balancer, LoadKeeper loads)
             Encode(view.Map, saved?.WholeEnd ?? 0, present.End))
         {
             PeakCores = round?.Scaling?.PeakCores,
-            Profiles = round is null ? null : ProfilesOf(round.Snapshot.Policy, view.Map),
         };
         var name = repository.NewName(Repository.Load, catalog.Sequence + 1);
         var json = JsonSerializer.SerializeToUtf8Bytes(load, ArchiveJson.Default.ArchivedLoad);
         await repository.WriteAsync(name, json, stop);
         _saved = (saved is null ? [name] : [saved.Value.Names[0], name], saved?.WholeEnd ?? present.End, past, present);
         return _saved.Value.Names;
-    }
-
-    private static string ProfilesOf(BalancingPolicy policy, ShardMap map)
-    {
-        var byNumber = policy.Profiles.ToLookup(profile => !profile.Shards.IsEmpty);
-        return PolicyDocument.Write(BalancingPolicy.Default with
-        {
-            Profiles = [.. byNumber[false], .. ProfileShards.Resolve([.. byNumber[true]], map)],
-            Tenants = policy.Tenants,
-        });
     }
 
     private static MeasureKey OpsOf(ShardEntry shard) => new(SeriesKind.Shard, shard.Id, LoadMeasure.Ops);

@@ -4,6 +4,8 @@ using ShardStore.Balancer;
 using ShardStore.Engine;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Archive;
+using ShardStore.Node.Control.Balancing;
+using ShardStore.Node.Shards.Routing;
 
 namespace ShardStore.Node.Control.Standby;
 
@@ -29,10 +31,25 @@ internal sealed record MetadataImport(string Name, ArchivedMetadata Archived)
 
     /// <summary>Returns null once the standby has everything.</summary>
     /// <exception cref="PolicyException">The tenants or the profiles do not fit the standby's policy.</exception>
-    public MetaCommand? NextChange(
-        MetaState state, StandbyRecord standby, PrimaryLoad load, Func<string> defaultPolicy) =>
+    public MetaCommand? NextChange(MetaState state, StandbyRecord standby, Func<string> defaultPolicy) =>
         ChangeUsers(state.Users, standby.Users) ?? ChangeLibrary(state.Scripts) ?? ChangeSettings(state.Cluster!)
-        ?? (MetaCommand?)ChangePolicy(state.Policy, standby, load, defaultPolicy);
+        ?? (MetaCommand?)ChangePolicy(state.Policy, standby, defaultPolicy);
+
+    /// <summary>The primary's load profiles, with the standby's shards in place of those that have the same slots.
+    /// </summary>
+    public ImmutableArray<UsageProfile> ProfilesFor(ImmutableArray<StandbyShard> shards)
+    {
+        var ids = shards.ToDictionary(shard => shard.Source.Id, shard => shard.Id);
+        var entries = shards.Select(shard => shard.Source).OrderBy(range => range.FirstSlot)
+            .Select(range => new ShardEntry(range.Id, range.FirstSlot, range.LastSlot, [], 0, 0));
+        // The standby may be ahead of a split or a merge, or behind it.
+        var others = (Archived.ProfileRanges ?? []).Where(range => !ids.ContainsKey(range.Id));
+        var map = new ShardMap(0, "", [], [.. entries]) { Retired = others.ToImmutableDictionary(range => range.Id) };
+        var byNumber = PolicyDocument.ProfilesOf(Archived.Policy ?? "{}").ToLookup(each => !each.Shards.IsEmpty);
+        var numbered = ProfileShards.Resolve([.. byNumber[true]], map)
+            .Select(each => each with { Shards = [.. each.Shards.Where(ids.ContainsKey).Select(id => ids[id])] });
+        return [.. byNumber[false], .. numbered.Where(each => !each.Shards.IsEmpty)];
+    }
 
     private static bool IsOpen(string rules) => rules.StartsWith("on nopass", StringComparison.Ordinal);
 
@@ -60,19 +77,15 @@ internal sealed record MetadataImport(string Name, ArchivedMetadata Archived)
         Archived.Settings?.Except(cluster.Parameters ?? []).ToImmutableSortedDictionary() is { Count: > 0 } changed
             ? new SetParameters(changed) : null;
 
-    private SetPolicy? ChangePolicy(
-        PolicyRecord? own, StandbyRecord standby, PrimaryLoad load, Func<string> defaultPolicy)
+    private SetPolicy? ChangePolicy(PolicyRecord? own, StandbyRecord standby, Func<string> defaultPolicy)
     {
         var tenants = ListOf(Archived.Policy, Tenants);
-        var profiles = load.ProfilesFor(standby.Shards) ?? ListOf(own?.Json, Profiles);
-        // The profiles are archived separately, so they may still name a tenant that has been deleted.
-        profiles.RemoveAll(profile => (string?)profile!["tenant"] is { } name && name != TenantRules.DefaultName
-            && !tenants.Any(tenant => (string?)tenant!["name"] == name));
+        var profiles = PolicyDocument.ToNode(ProfilesFor(standby.Shards));
         if (JsonNode.DeepEquals(tenants, ListOf(own?.Json, Tenants))
             && JsonNode.DeepEquals(profiles, ListOf(own?.Json, Profiles)))
             return null;
         var policy = PolicyDocument.ReadObject(own?.Json ?? defaultPolicy());
-        (policy[Tenants], policy[Profiles]) = (tenants.DeepClone(), profiles.DeepClone());
+        (policy[Tenants], policy[Profiles]) = (tenants.DeepClone(), profiles);
         PolicyDocument.Parse(policy.ToJsonString());
         return new SetPolicy(policy.ToJsonString()) { Replaces = own?.Version ?? 0 };
 

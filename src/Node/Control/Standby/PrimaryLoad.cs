@@ -1,9 +1,5 @@
-using System.Collections.Immutable;
 using System.Numerics.Tensors;
-using System.Text.Json.Nodes;
-using ShardStore.Balancer;
 using ShardStore.Engine;
-using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Archive;
 using ShardStore.Node.Control.Balancing;
 
@@ -34,21 +30,6 @@ internal sealed class PrimaryLoad(ArchivedLoad? archived)
     /// <summary>The <see cref="ScaleOutlook.PeakCores"/> of a cluster with so many replicas.</summary>
     public double? PeakCores(int replicas) => archived is not { PeakCores: { } cores } ? null
         : Peak(archived.ReplicaCount) is > 0 and var own ? cores * Peak(replicas) / own : cores;
-
-    /// <summary>The load profiles for a policy of the standby, or null if they are not known.</summary>
-    public JsonArray? ProfilesFor(ImmutableArray<StandbyShard> shards)
-    {
-        if (archived?.Profiles is not { } json)
-            return null;
-        var profiles = PolicyDocument.ReadObject(json)["profiles"]!.AsArray();
-        foreach (var profile in profiles.Where(profile => profile!["shards"] is JsonArray { Count: > 0 }))
-        {
-            var ranges = profile!["shards"]!.AsArray().Select(id => _shards[(int)id!].Range);
-            var named = shards.Where(shard => ranges.Any(range => SlotsInBoth(range, shard.Source) > 0));
-            profile["shards"] = new JsonArray([.. named.Select(shard => JsonValue.Create(shard.Id))]);
-        }
-        return profiles;
-    }
 
     private static int SlotsInBoth(ShardRange one, ShardRange other) =>
         Math.Max(0, Math.Min(one.LastSlot, other.LastSlot) - Math.Max(one.FirstSlot, other.FirstSlot) + 1);

@@ -170,7 +170,7 @@ internal sealed class StandbyDriver
     {
         try
         {
-            var change = _import!.NextChange(State, role.Standby!, _load.Load, _node.DefaultPolicy);
+            var change = _import!.NextChange(State, role.Standby!, _node.DefaultPolicy);
             _importProblem = change is null ? null : _importProblem;
             return change ?? (role.Standby!.Users.SequenceEqual(_import.Users) ? null
                 : Set(role, role.Standby with { Users = _import.Users }));
