@@ -27,6 +27,9 @@ internal abstract class Peak
 
     public virtual string[] NodeOptions => [];
 
+    /// <summary>All modes get the rate that was calibrated for the first one.</summary>
+    public virtual bool SharesRate => true;
+
     /// <summary>The seconds after the start whose requests count.</summary>
     public abstract (int From, int To) Counted { get; }
 
@@ -105,6 +108,9 @@ internal abstract class Peak
     /// <summary>The load is even, noisy and near the threshold, so there is nothing to gain.</summary>
     private sealed class Calm : Peak
     {
+        /// <summary>A machine's speed drifts enough for an old rate to saturate all nodes.</summary>
+        public override bool SharesRate => false;
+
         public override (int From, int To) Counted => (0, 90);
 
         public override (Func<int, double, double>, bool, double) Probe(PeakStage stage) =>

@@ -32,8 +32,7 @@ internal sealed class PeakBenchmark
         return [.. run.Cluster.CpuSeconds.Zip(before, (now, then) => (now - then) / seconds / Cores)];
     }
 
-    /// <summary>Every mode does this, so that all have run the same load, but only the first one's rate is used.
-    /// </summary>
+    /// <summary>Every mode does this, so that all have run the same load.</summary>
     private static async Task<double> CalibrateAsync(Run run, CustomerLoad load, Peak peak, PeakStage stage)
     {
         var (rateOf, watchesBusiest, wanted) = peak.Probe(stage);
@@ -96,10 +95,13 @@ internal sealed class PeakBenchmark
         using var load = new CustomerLoad(customers, cluster.Nodes.Ports[0], run.Number);
         var stage = new PeakStage(customers, shards, run.Number);
         await SendAsync(run, load, seconds: 10, _ => 40);
-        _rates.TryAdd((peak, run.Number), await CalibrateAsync(run, load, peak, stage));
-        var rate = _rates[(peak, run.Number)];
+        var rate = await CalibrateAsync(run, load, peak, stage);
+        if (peak.SharesRate && !_rates.TryAdd((peak, run.Number), rate))
+            rate = _rates[(peak, run.Number)];
         if (peak.HasHistory)
             await cluster.ImportAsync(History(customers, shards, peak.Usual(rate), run.Number));
+        // Joining a control group can take long enough to make the requests in progress late.
+        cluster.LimitCpu(_ => Cores);
         await SendAsync(run, load, seconds: 8, _ => peak.Usual(rate));
 
         var startS = 2 * (((long)Run.UnixSeconds / 2) + 3);
@@ -108,8 +110,6 @@ internal sealed class PeakBenchmark
             policy = policy with { Triggers = policy.Triggers with { AgreeingSamples = 1 } };
         await cluster.SetPolicyAsync(policy);
         var demand = peak.Demand(stage, rate);
-        await load.RunAsync(startS, RateOf, run.Stop);
-        cluster.LimitCpu(_ => Cores);
         await load.RunAsync(startS + peak.Counted.To + 2, RateOf, run.Stop);
         await RecordAsync(run, load, startS + peak.Counted.From, startS + peak.Counted.To);
 
