@@ -46,6 +46,10 @@ internal static class VisibleGain
             {
                 var relief = curves.Median(source, span) - left[span].Median;
                 var filled = right[span].Median + LullOf(state, curves, target);
+                // If the two nodes differ by no more than their noise, the next samples may send the load back.
+                var noise = NoiseOf(curves, source) + NoiseOf(curves, target);
+                if (curves.Noise[source] > 0 && filled > curves.Median(source, span) - noise)
+                    continue;
                 // A target that stays below its limit has lost nothing that anyone would notice.
                 if (filled > curves.Limit)
                 {

@@ -51,6 +51,23 @@ public class VisibleGainTests
         Assert.Equal(copies, rows.Any(row => row.Kind == MoveKind.ReplicaMove && !row.Cause.IsForPlacement()));
     }
 
+    [Theory]
+    [InlineData(0.69, false)]
+    [InlineData(0.55, true)]
+    public void A_transfer_must_leave_its_target_emptier_than_the_source_was_by_more_than_the_noise(
+        double targetCores, bool transfers)
+    {
+        var cluster = new TestCluster().AddNodes(2);
+        foreach (var (cores, leader) in new[] { (0.82, 1), (targetCores, 2) })
+        {
+            for (var shard = 0; shard < 10; shard++)
+                cluster.AddShard(cores / 10, [leader, 3 - leader], TestCluster.Flat(cores / 10));
+            cluster.ChangeNode(leader, node => node with { NoiseCores = 0.04 });
+        }
+
+        Assert.Equal(transfers, cluster.Decide().Recommendations.Any(row => row.Cause.IsForLoad()));
+    }
+
     [Fact]
     public void Two_nearly_full_nodes_do_not_swap_shards_of_nearly_the_same_load()
     {
