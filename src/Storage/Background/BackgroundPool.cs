@@ -108,7 +108,12 @@ public sealed class BackgroundPool
     {
         long startMicros = NowMicros - stepCpuMicros;
         while (!HasSpare() && LeftMicros() / 1000 is > 0 and var leftMs)
-            Thread.Sleep((int)Math.Min(SleepMs, leftMs));
+        {
+            long owedMs;
+            lock (_gate)
+                owedMs = _budget.OwedMicros / 1000;
+            Thread.Sleep((int)Math.Min(Math.Max(SleepMs, owedMs), leftMs));
+        }
 
         long LeftMicros() => startMicros + (long)(stepCpuMicros / (shareMin() * Cores)) - NowMicros;
     }

@@ -48,6 +48,9 @@ public sealed class CpuBudget(double cores)
 
     public double Cores { get; set; } = cores;
 
+    /// <summary>The least time after the last call of <see cref="HasSpare"/> until there is spare CPU.</summary>
+    public long OwedMicros => (long)Math.Max(0, -_savedMicros);
+
     /// <summary>Whether the process has used less CPU lately than it may.</summary>
     /// <param name="priority">Upkeep leaves half of the savings to copies.</param>
     /// <param name="nowMicros">A monotonic time.</param>
