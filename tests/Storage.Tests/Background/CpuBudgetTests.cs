@@ -37,6 +37,19 @@ public sealed class CpuBudgetTests
     }
 
     [Fact]
+    public void A_thread_that_sleeps_for_the_owed_time_misses_no_spare_CPU()
+    {
+        const long BurstMicros = 30_000;
+        _budget.HasSpare(WorkPriority.Copy, nowMicros: 0, processCpuMicros: 0);
+        Assert.False(_budget.HasSpare(WorkPriority.Copy, BurstMicros, BurstMicros));
+
+        long wakeMicros = BurstMicros + _budget.OwedMicros;
+
+        Assert.False(_budget.HasSpare(WorkPriority.Copy, wakeMicros - 10, BurstMicros));
+        Assert.True(_budget.HasSpare(WorkPriority.Copy, wakeMicros + 10, BurstMicros));
+    }
+
+    [Fact]
     public void An_idle_time_saves_no_burst()
     {
         Run(seconds: 60, clients: 0);
