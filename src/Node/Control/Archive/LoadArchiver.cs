@@ -1,5 +1,4 @@
 using System.Text.Json;
-using ShardStore.Balancer;
 using ShardStore.Node.ClusterState.Metadata;
 using ShardStore.Node.Control.Balancing;
 using ShardStore.Node.Shards.Routing;
