@@ -24,6 +24,7 @@ internal sealed record ArchivedMetadata(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ShardRange[]? ProfileRanges { get; init; }
 
+    /// <summary>The plus sign makes the backup archive the ranges when an upgrade is finalized.</summary>
     public static string RevisionOf(MetaState state) => string.Join(
         '.', state.Cluster!.Recoveries, state.Users?.Version, state.Policy?.Version, state.Scripts.Version,
         state.Cluster.ParametersVersion) + (CatalogOf(state) is { } catalog ? $".{catalog.Version}" : "")
