@@ -109,6 +109,7 @@ public sealed class BackgroundPool
         long startMicros = NowMicros - stepCpuMicros;
         while (!HasSpare() && LeftMicros() / 1000 is > 0 and var leftMs)
         {
+            // No thread signals spare CPU, because it accrues with time. Waking up any earlier would only cost more.
             long owedMs;
             lock (_gate)
                 owedMs = _budget.OwedMicros / 1000;
