@@ -32,7 +32,9 @@ internal sealed class Replicator(Replica replica)
     public void SendHeartbeats(LeaderState leading, bool sleep)
     {
         leading.Round++;
-        leading.HeartbeatDueAt = replica.Now + replica.Options.HeartbeatMicros;
+        // The groups of a node beat at the same times, so their heartbeats and the replies share frames.
+        long period = replica.Options.HeartbeatMicros;
+        leading.HeartbeatDueAt = ((replica.Now / period) + 1) * period;
         StartReads(leading);
         foreach (FollowerProgress member in leading.Members.Members)
         {

@@ -1,3 +1,4 @@
+using ShardStore.Engine;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Node.Shards.Requests;
 using ShardStore.Raft;
@@ -26,17 +27,17 @@ internal sealed class ReadBarrier(RequestDispatcher dispatcher, ReplicaGroup gro
     }
 
     /// <summary>Finds out whether a leader that has just read its store in this term was still the latest one.
-    /// </summary>
-    public void Confirm(Term term, Action<bool> done)
+    /// The loop's <see cref="ReadRound"/> asks only a majority, with one message for all shards. If that fails, Raft
+    /// asks all replicas, and waits until they answer or the leader steps down.</summary>
+    public void Confirm(ClientRequest read, Term term, Action<bool> done)
     {
         if (!Leads(term) || group.ReadsAlone)
-        {
             done(Leads(term));
-            return;
-        }
-        _confirming.Enqueue((dispatcher.TurnNumber, term, done));
-        _mustAsk = true;
-        activate();
+        else if (Features.QuorumReads.IsEnabledAt(read.Level) && group.Leased!.View is { IsLeader: true } view
+            && view.Term == term && ReferenceEquals(view.Members, group.Raft.Configuration))
+            new Confirmation(this, term, done).Join(dispatcher.Confirmer, (int)group.Id, view);
+        else
+            ConfirmByRaft(term, done);
     }
 
     /// <summary>Called at the end of a turn.</summary>
@@ -66,6 +67,21 @@ internal sealed class ReadBarrier(RequestDispatcher dispatcher, ReplicaGroup gro
 
     private bool Leads(Term term) => !group.Stopped && group.Raft.Role == RaftRole.Leader && group.Raft.Term == term;
 
+    private void OnRoundEnded(bool isConfirmed, Term term, Action<bool> done)
+    {
+        if (isConfirmed || !Leads(term))
+            done(Leads(term));
+        else
+            ConfirmByRaft(term, done);
+    }
+
+    private void ConfirmByRaft(Term term, Action<bool> done)
+    {
+        _confirming.Enqueue((dispatcher.TurnNumber, term, done));
+        _mustAsk = true;
+        activate();
+    }
+
     private void TakeApplied()
     {
         while (_answers.TryPeek(out var answer) && answer.Index <= group.Raft.AppliedIndex)
@@ -76,5 +92,15 @@ internal sealed class ReadBarrier(RequestDispatcher dispatcher, ReplicaGroup gro
     {
         while (_confirming.TryPeek(out var next) && next.Turn <= turn)
             _confirming.Dequeue().Done(isServed && Leads(next.Term));
+    }
+
+    private sealed class Confirmation(ReadBarrier barrier, Term term, Action<bool> done) : IReadWaiter
+    {
+        private ReadClaim? _claim;
+
+        public void Join(ReadConfirmer confirmer, int shardId, ReplicaView view) =>
+            _claim = confirmer.Add(shardId, view, this);
+
+        public void OnReadsEnded() => barrier.OnRoundEnded(_claim!.IsConfirmed == true, term, done);
     }
 }

@@ -25,10 +25,10 @@ internal sealed class ReadClaim
     public bool? IsConfirmed { get; set; }
 
     /// <summary>The first read has seen the least, so it stands for the later ones.</summary>
-    public void Begin(ClientRequest read, LeasedReads? replica, long roundId)
+    public void Begin(long roundId, int shardId, LeasedReads? replica, ReplicaView view, ulong appliedIndex)
     {
-        (RoundId, ShardId, Replica, View) = (roundId, read.ShardId, replica, read.Forwarding.Unconfirmed!);
-        (_appliedIndex, _hasLeaderAnswered) = (read.Forwarding.AppliedIndex, View.IsLeader);
+        (RoundId, ShardId, Replica, View) = (roundId, shardId, replica, view);
+        (_appliedIndex, _hasLeaderAnswered) = (appliedIndex, View.IsLeader);
         IsConfirmed = replica?.View == View ? null : false;
         Supporters.Clear();
         Supporters.Add(View.Self);

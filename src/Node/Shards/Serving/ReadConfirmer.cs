@@ -55,21 +55,21 @@ internal sealed class ReadConfirmer
 
     public void Add(ClientRequest read, IReadWaiter waiter)
     {
-        if (_open is null)
-        {
-            _open = _spare.TryPop(out var spare) ? spare : new ReadRound(_loop.Options.Loop);
-            _open.Begin(++_lastId);
-        }
-        if (read.ShardId >= _claims.Length)
-            Array.Resize(ref _claims, 2 * (read.ShardId + 1));
-        ref var claim = ref _claims[read.ShardId];
-        if (claim is null || claim.RoundId != _open.Id || claim.View != read.Forwarding.Unconfirmed)
-            claim = _open.AddClaim(read, _replicas.Find(read.ShardId));
-        _open.Add(read, claim, waiter);
+        var claim = ClaimOf(read.ShardId, read.Forwarding.Unconfirmed!, read.Forwarding.AppliedIndex);
+        _open!.Add(read, claim, waiter);
         _expectsReads |= _open.WaiterCount > 1;
     }
 
-    /// <summary>Called in each turn of the loop.</summary>
+    /// <summary>Confirms a leader that has just read its store on this loop. The claim has the outcome while the waiter
+    /// is called, and is reused afterward.</summary>
+    public ReadClaim Add(int shardId, ReplicaView leader, IReadWaiter waiter)
+    {
+        var claim = ClaimOf(shardId, leader, appliedIndex: 0);
+        _open!.Add(read: null, claim, waiter);
+        return claim;
+    }
+
+    /// <summary>Called at the end of each turn of the loop.</summary>
     public void Turn()
     {
         (var expectsReads, _expectsReads) = (_expectsReads, false);
@@ -94,6 +94,21 @@ internal sealed class ReadConfirmer
         message.CopyTo(copy);
         _answers.Enqueue((node, copy, message.Length));
         RunSoon();
+    }
+
+    private ReadClaim ClaimOf(int shardId, ReplicaView view, ulong appliedIndex)
+    {
+        if (_open is null)
+        {
+            _open = _spare.TryPop(out var spare) ? spare : new ReadRound(_loop.Options.Loop);
+            _open.Begin(++_lastId);
+        }
+        if (shardId >= _claims.Length)
+            Array.Resize(ref _claims, 2 * (shardId + 1));
+        ref var claim = ref _claims[shardId];
+        if (claim is null || claim.RoundId != _open.Id || claim.View != view)
+            claim = _open.AddClaim(shardId, _replicas.Find(shardId), view, appliedIndex);
+        return claim;
     }
 
     private void RunSoon()

@@ -11,7 +11,7 @@ namespace ShardStore.Node.Shards.Serving;
 internal sealed class ReadRound(int loop)
 {
     private readonly List<ReadClaim> _claims = [];
-    private readonly List<(ClientRequest Read, ReadClaim Claim)> _reads = [];
+    private readonly List<(ClientRequest? Read, ReadClaim Claim)> _reads = [];
     private readonly List<(IReadWaiter Waiter, int Start, int Count)> _waiters = [];
     private int _claimCount;
 
@@ -43,16 +43,17 @@ internal sealed class ReadRound(int loop)
         Awaited.Clear();
     }
 
-    public ReadClaim AddClaim(ClientRequest read, LeasedReads? replica)
+    public ReadClaim AddClaim(int shardId, LeasedReads? replica, ReplicaView view, ulong appliedIndex)
     {
         if (_claimCount == _claims.Count)
             _claims.Add(new ReadClaim());
         var claim = _claims[_claimCount++];
-        claim.Begin(read, replica, Id);
+        claim.Begin(Id, shardId, replica, view, appliedIndex);
         return claim;
     }
 
-    public void Add(ClientRequest read, ReadClaim claim, IReadWaiter waiter)
+    /// <summary>Without a read, the waiter looks at the claim itself.</summary>
+    public void Add(ClientRequest? read, ReadClaim claim, IReadWaiter waiter)
     {
         if (_waiters is [.., var last] && last.Waiter == waiter)
             _waiters[^1] = last with { Count = last.Count + 1 };
@@ -93,7 +94,10 @@ internal sealed class ReadRound(int loop)
                 continue;
             }
             foreach (var (read, claim) in reads)
-                End(read, claim, nowMicros);
+            {
+                if (read is not null)
+                    End(read, claim, nowMicros);
+            }
             _waiters[i].Waiter.OnReadsEnded();
         }
         _waiters.RemoveRange(left, _waiters.Count - left);
@@ -104,7 +108,7 @@ internal sealed class ReadRound(int loop)
             claim.Replica = null;
     }
 
-    private static bool AreDecided(ReadOnlySpan<(ClientRequest Read, ReadClaim Claim)> reads)
+    private static bool AreDecided(ReadOnlySpan<(ClientRequest? Read, ReadClaim Claim)> reads)
     {
         foreach (var (_, claim) in reads)
         {

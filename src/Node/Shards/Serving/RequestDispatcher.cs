@@ -37,6 +37,8 @@ internal sealed class RequestDispatcher(IShardLoop loop, Redirector redirector, 
 
     public Redirector Redirector => redirector;
 
+    public ReadConfirmer Confirmer => confirmer;
+
     public IEnumerable<ShardRequests> Shards => _shards.Values;
 
     /// <summary>Increases at the end of each turn.</summary>
@@ -75,7 +77,6 @@ internal sealed class RequestDispatcher(IShardLoop loop, Redirector redirector, 
     /// <summary>Waiting requests go before new ones, and all writes of the turn to a shard share an entry.</summary>
     public void Turn()
     {
-        confirmer.Turn();
         for (var i = 0; i < _active.Count; i++)
             _active[i].RetryWaiting();
         for (var left = _ready.Count; left > 0 && _ready.First?.Value is { } queue; left--)
@@ -98,6 +99,7 @@ internal sealed class RequestDispatcher(IShardLoop loop, Redirector redirector, 
             _active[i].Flush();
         _active.RemoveRange(0, count);
         TurnNumber++;
+        confirmer.Turn();
     }
 
     public void Tick(long nowMicros, IReadOnlyList<ReplicaGroup> groups)

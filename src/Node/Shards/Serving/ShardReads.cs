@@ -148,7 +148,7 @@ internal sealed class ShardReads(
             Complete(request);
     }
 
-    private void Confirm(ShardQueue queue, ClientRequest step, Term term) => barrier.Confirm(term, isConfirmed =>
+    private void Confirm(ShardQueue queue, ClientRequest step, Term term) => barrier.Confirm(step, term, isConfirmed =>
     {
         if (isConfirmed)
             Complete(step);

@@ -143,7 +143,7 @@ internal sealed class ShardScripts(
     private void Confirm(Round round)
     {
         _isRunning = true;
-        requests.Barrier.Confirm(round.Term, isConfirmed =>
+        requests.Barrier.Confirm(round.Batch.Requests[0], round.Term, isConfirmed =>
         {
             _isRunning = false;
             Shorten(round.Batch, isConfirmed ? round.Batch.Requests.Count : 0);

@@ -10,6 +10,7 @@ namespace ShardStore.Node.Interfaces.Server.Scripting;
 internal sealed class ScriptCache
 {
     private readonly ConcurrentDictionary<string, EvalScript> _byDigest = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<byte[], EvalScript> _bySource = new(new KeyComparer());
     private readonly Queue<EvalScript> _byAge = new();
     private readonly CompiledScripts _compiled = new(HeapLimits.OfThisProcess.HeapBytes / 16);
     private long _bytes;
@@ -21,6 +22,10 @@ internal sealed class ScriptCache
     public EvalScript? Find(ReadOnlySpan<char> digest) =>
         _byDigest.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(digest, out var script) ? script : null;
 
+    /// <summary>This is several times cheaper than computing the digest.</summary>
+    public EvalScript? FindSource(ReadOnlySpan<byte> source) =>
+        _bySource.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(source, out var script) ? script : null;
+
     public EvalScript Add(EvalScript script)
     {
         script.Compiled = _compiled.Add;
@@ -28,12 +33,14 @@ internal sealed class ScriptCache
         {
             if (!_byDigest.TryAdd(script.Name, script))
                 return _byDigest[script.Name];
+            _bySource[script.Source] = script;
             _byAge.Enqueue(script);
             _bytes += script.Source.Length;
             while (_byAge.Count > ScriptState.ScriptsMax || _bytes > ScriptState.ScriptBytesMax)
             {
                 var oldest = _byAge.Dequeue();
                 _byDigest.TryRemove(oldest.Name, out _);
+                _bySource.TryRemove(oldest.Source, out _);
                 _bytes -= oldest.Source.Length;
             }
             return script;

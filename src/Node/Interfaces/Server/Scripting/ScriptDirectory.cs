@@ -80,7 +80,7 @@ public sealed class ScriptDirectory
 
     /// <summary>Makes a script known to this node only.</summary>
     internal EvalScript Cache(ReadOnlySpan<byte> source) =>
-        (source.Length <= LuaProgram.SourceBytesMax ? _cache.Find(EvalScript.DigestOf(source)) : null)
+        (source.Length <= LuaProgram.SourceBytesMax ? _cache.FindSource(source) : null)
         ?? _cache.Add(new EvalScript(source));
 
     /// <summary>Caches another node's script, unless the scripts have been flushed since that version.</summary>
