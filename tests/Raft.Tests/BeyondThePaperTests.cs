@@ -36,6 +36,28 @@ public sealed class BeyondThePaperTests
         Assert.True(votes.Count == 2 && votes.TrueForAll(it => it is { Type: MessageType.Vote, Force: true }));
     }
 
+    [Theory]
+    [InlineData(10)]
+    [InlineData(70)]
+    public void Leaders_send_heartbeats_at_the_same_times_whenever_they_began(int startMs)
+    {
+        var replica = new SoloReplica();
+        replica.Pass(startMs);
+        replica.Lead();
+        List<long> beatsMs = [];
+        for (int ms = 0; ms < 500; ms += 10)
+        {
+            replica.Sent.Clear();
+            replica.Tick(10);
+            if (replica.Sent.Exists(it => it.Type == MessageType.Heartbeat))
+            {
+                beatsMs.Add(replica.NowMicros / 1000);
+            }
+        }
+
+        Assert.Equal([13_200, 13_300, 13_400, 13_500], beatsMs[1..]);
+    }
+
     [Fact]
     public void Restarted_replica_ignores_a_campaign_now_until_it_hears_the_leader()
     {

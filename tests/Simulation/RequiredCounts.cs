@@ -58,7 +58,7 @@ public static class RequiredCounts
         "transactions: locked keys read after a decision", "backups: cuts checked", "backups: cuts that failed",
         "changes: streams checked", "changes: increments checked", "changes: resyncs",
         .. SignalKinds.Readers.Select(reader => $"pipeline order: checked for {reader.Name}"),
-        .. OnBothPorts("GET", "MGET", "SET", "GETSET", "MSET", "PSETEX", "EXEC", "EVAL", "RPUSH", "BLPOP"),
+        .. OnBothPorts("GET", "MGET", "SET", "GETSET", "MSET", "PSETEX", "EXEC", "EVAL", "EVAL_RO", "RPUSH", "BLPOP"),
     ];
 
     private static IEnumerable<string> OnBothPorts(params string[] commands) => commands.SelectMany(

@@ -59,6 +59,9 @@ public abstract class LuaProgram
         set => _mayHandOver = value;
     }
 
+    /// <summary>It has declared that it does not write.</summary>
+    public bool IsReadOnly => (Flags & ScriptFlags.NoWrites) == ScriptFlags.NoWrites;
+
     /// <summary>Null for a script without a shebang line, which is checked only when it calls a command.</summary>
     internal abstract ScriptFlags? Flags { get; }
 

@@ -16,6 +16,8 @@ internal sealed record PipelineCommand(string[][] Lines, string[] ReadKeys, para
 /// with a TTL and a list.</summary>
 internal sealed class PipelineCommands(SimulatedWorld world)
 {
+    private const string Get = "return redis.call('get', KEYS[1])";
+
     private const string Exchange =
         "local old = redis.call('get', KEYS[1]) redis.call('set', KEYS[2], ARGV[1]) return old";
 
@@ -41,7 +43,8 @@ internal sealed class PipelineCommands(SimulatedWorld world)
         var (key, other) = TwoKeys(tag);
         return world.Random.Next(100) switch
         {
-            < 45 => new([["GET", key]], [key]),
+            < 33 => new([["GET", key]], [key]),
+            < 45 => new([["EVAL_RO", Get, "1", key]], [key]),
             < 65 => ReadAll(key, other),
             < 82 => ReadAll(StringsOf(tag)),
             < 92 => ReadAll(key, maySpanShards ? OtherTag(tag) + "a" : other),

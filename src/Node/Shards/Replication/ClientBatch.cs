@@ -23,6 +23,18 @@ public sealed class ClientBatch(IClock clock, Stack<ClientBatch>? pool = null) :
         Requests.Clear();
     }
 
+    /// <summary>Returns the requests from an index on to their queues, without the replies that they have.</summary>
+    public void TakeBackFrom(int index)
+    {
+        for (var i = Requests.Count - 1; i >= index; i--)
+        {
+            var request = Requests[i];
+            Requests.RemoveAt(i);
+            request.Reply.Clear();
+            request.Queued.Queue!.TakeBack(request);
+        }
+    }
+
     public void OnAbandoned()
     {
         foreach (var request in Requests)

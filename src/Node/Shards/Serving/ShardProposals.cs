@@ -16,6 +16,7 @@ internal sealed class ShardProposals
     private readonly ShardRequests _requests;
     private readonly LargeWrites _large;
     private ShardScripts? _scripts;
+    private ReadOnlyScripts? _readOnly;
 
     // The next entry. It exists only within a turn, and begins with a script if it contains any.
     private ClientBatch? _open;
@@ -35,23 +36,30 @@ internal sealed class ShardProposals
 
     private bool HasOpenScripts => _scripts is not null && _open?.Requests[0].Script is not null;
 
+    private ScriptRunner Runner => field ??= new ScriptRunner(_loop, _group, this);
+
     public WaitReason Start(ShardQueue queue, ClientRequest request)
     {
+        request.MemoryBytesMax = _loop.Admission.SmallestHeap.WriteBytesMax;
+        if (request.Script is not null)
+        {
+            _scripts ??= new ShardScripts(_loop, _group, _requests, this, Runner);
+            _readOnly ??= new ReadOnlyScripts(_loop, _group, _requests, Runner);
+            if (_readOnly.Accepts(queue, request))
+                return _readOnly.Start(queue, request);
+        }
         // An entry of an earlier term may be lost although a later one is committed.
         var path = _group.Raft.Term.Value;
         if (!queue.CanStart(path))
             return WaitReason.Predecessors;
         if (!DeletionAdmission.TryAdmit(_loop, request))
             return WaitForDiskSpace(queue, request);
-        if (request.Script is not null)
-            _scripts ??= new ShardScripts(_loop, _group, _requests, this);
         if (!HasOpenScripts && _scripts?.Admit(queue, request) is { } reason and not WaitReason.None)
             return reason;
         // A batch of scripts runs twice, and a large write has passed the locks before it reaches the log.
         if (request.Spec is TransactionStep step
             && (HasOpenScripts || (step.Kind == StepKind.Prepare && _large.IsPreparing)))
             return HasOpenScripts ? WaitReason.Script : WaitReason.LargeWrite;
-        request.MemoryBytesMax = _loop.Admission.SmallestHeap.WriteBytesMax;
         if (request.Script is null && _large.IsLarge(request, out var needsTrial))
             return HasOpenScripts ? WaitReason.Script : _large.Start(queue, request, needsTrial);
         if (_open is not null && (_open.Requests.Count == _loop.Options.EntryCommandsMax
@@ -77,6 +85,8 @@ internal sealed class ShardProposals
 
     public void Flush()
     {
+        // They go first, because the other scripts may occupy the store.
+        _readOnly?.Flush();
         if (_open is not { } batch)
             return;
         (_open, _openBytes) = (null, 0);

@@ -20,7 +20,7 @@ internal sealed class ShardReads(
     private bool _isReadingLarge;
 
     /// <summary>Another replica may already have returned what is committed but not yet applied here.</summary>
-    private bool MayRead => group.Raft.AppliedIndex >= group.Raft.Commit && group.IsReadyLeader && group.IsServing;
+    public bool MayRead => group.Raft.AppliedIndex >= group.Raft.Commit && group.IsReadyLeader && group.IsServing;
 
     public WaitReason Start(ShardQueue queue, ClientRequest request)
     {

@@ -47,6 +47,9 @@ internal sealed class ShardRequests
 
     public bool HasDeadlines => HasWaiting || Locks.ReservationCount > 0 || _proposals.IsInterleaving;
 
+    /// <inheritdoc cref="ShardReads.MayRead"/>
+    public bool MayRead => _reads.MayRead;
+
     public ShardOutages Outages => _expiry.Outages;
 
     private bool HasWaiting => Array.Exists(_waiting, static list => list?.Count > 0);

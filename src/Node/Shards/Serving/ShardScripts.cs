@@ -1,10 +1,8 @@
-using System.Diagnostics;
 using System.Runtime.ExceptionServices;
 using ShardStore.Engine;
 using ShardStore.Node.Shards.Replication;
 using ShardStore.Node.Shards.Requests;
 using ShardStore.Raft;
-using ShardStore.Storage;
 
 namespace ShardStore.Node.Shards.Serving;
 
@@ -14,19 +12,11 @@ namespace ShardStore.Node.Shards.Serving;
 /// loop, and is repeated in the background if it takes too long. If it has only read, a majority confirms the leader
 /// instead of committing an entry. Owned by the loop.</summary>
 internal sealed class ShardScripts(
-    IShardLoop loop, ReplicaGroup group, ShardRequests requests, ShardProposals proposals)
+    IShardLoop loop, ReplicaGroup group, ShardRequests requests, ShardProposals proposals, ScriptRunner runner)
 {
     private readonly LinkedList<ShardQueue> _waiting = requests.WaitingFor(WaitReason.Script);
-    private readonly Func<long> _nowMicros = () => loop.NowMicros;
-    private ScriptBatch? _batch;
     private (LogIndex Applied, long SinceMicros)? _progress;
     private bool _isRunning;
-
-    private ShardReplica Shard => requests.Shard;
-
-    private ScriptClock LoopClock => field ??= new ScriptClock(_nowMicros);
-
-    private Func<long> ReadLoopClock => field ??= LoopClock.Read;
 
     /// <summary>Decides whether a request may begin or join an entry that has no scripts yet.</summary>
     public WaitReason Admit(ShardQueue queue, ClientRequest request)
@@ -53,29 +43,17 @@ internal sealed class ShardScripts(
 
     private void Start(ClientBatch batch, ScriptBudget budget)
     {
-        if (_batch?.Machine != Shard.Commands)
-            _batch = new ScriptBatch(Shard.Commands, (int)loop.NextSeed());
-        var round = new Round(batch, group.Raft.Term, new ScriptAttempt
-        {
-            Index = group.Raft.LastIndex.Value + 1,
-            TimeMs = proposals.TimeMs,
-            Budget = budget,
-            NowMicros = budget == ScriptBudget.Short ? ReadLoopClock : _nowMicros,
-            EntryBytesMax = Math.Min(loop.Options.EntryBytesMax, loop.Options.SlowEntryBytes),
-            MemoryRefusal = loop.Admission.MemoryRefusal,
-            DiskRefusal = loop.Admission.DiskRefusalOf(group),
-            Quotas = loop.Admission.Quotas,
-        });
+        var round = runner.Begin(batch, budget);
         if (budget == ScriptBudget.Short)
         {
-            Execute(round);
+            runner.Execute(round);
             End(round);
             return;
         }
         _isRunning = true;
         var longCall = budget == ScriptBudget.Full ? batch.Requests[0].Script : null;
         longCall?.SetRunning(true);
-        group.Applier.RunInBackground(() => Execute(round), failure =>
+        group.Applier.RunInBackground(() => runner.Execute(round), failure =>
         {
             if (failure is not null)
                 ExceptionDispatchInfo.Throw(failure);
@@ -85,37 +63,12 @@ internal sealed class ShardScripts(
         }, longCall is null ? null : loop.Background.RunLong);
     }
 
-    /// <summary>May run in the background.</summary>
-    private void Execute(Round round)
-    {
-        var (batch, started) = (round.Batch.Requests, Stopwatch.GetTimestamp());
-        var clock = round.Attempt.Budget == ScriptBudget.Short ? LoopClock : null;
-        clock?.Restart();
-        try
-        {
-            round.Outcome = _batch!.Run(batch, round.Attempt);
-            round.Parts = proposals.Encode(batch[..round.Outcome.Count], round.Attempt.TimeMs);
-        }
-        catch (StorageCorruptException corruption)
-        {
-            round.Corruption = corruption;
-        }
-        clock?.Read();
-        var pausedTicks = (long)((clock?.PausedMicros ?? 0) * (Stopwatch.Frequency / 1e6));
-        var ticks = Math.Max(0, Stopwatch.GetTimestamp() - started - pausedTicks);
-        Shard.Meter.AddCpuTicks(ticks);
-        foreach (var request in batch)
-            request.CpuTicks += ticks / batch.Count;
-    }
-
-    private void End(Round round)
+    private void End(ScriptRound round)
     {
         var (batch, outcome, isOnLoop) = (round.Batch, round.Outcome, round.Attempt.Budget == ScriptBudget.Short);
         if (round.Corruption is { } corruption)
         {
-            // Another replica will take over. Without one, the requests fail when they have been held too long.
-            batch.OnLost();
-            loop.Damage.Report(group, corruption);
+            runner.Abandon(batch, corruption);
         }
         else if (!group.AcceptsWrites || group.Raft.Term != round.Term
             || group.Raft.LastIndex.Value + 1 != round.Attempt.Index)
@@ -131,7 +84,7 @@ internal sealed class ShardScripts(
         {
             Shorten(batch, outcome.Count);
             if (outcome.Count == 0)
-                Answer(batch);
+                runner.Answer(batch);
             else if (!outcome.NeedsEntry)
                 Confirm(round);
             else
@@ -140,14 +93,14 @@ internal sealed class ShardScripts(
     }
 
     /// <summary>The batch may have to run again, so the requests behind it keep waiting.</summary>
-    private void Confirm(Round round)
+    private void Confirm(ScriptRound round)
     {
         _isRunning = true;
         requests.Barrier.Confirm(round.Batch.Requests[0], round.Term, isConfirmed =>
         {
             _isRunning = false;
             Shorten(round.Batch, isConfirmed ? round.Batch.Requests.Count : 0);
-            Answer(round.Batch);
+            runner.Answer(round.Batch);
         });
     }
 
@@ -156,31 +109,12 @@ internal sealed class ShardScripts(
     {
         for (var i = batch.Requests.Count - 1; i >= count; i--)
         {
-            var (request, queue) = (batch.Requests[i], batch.Requests[i].Queued.Queue!);
-            batch.Requests.RemoveAt(i);
-            request.Reply.Clear();
-            queue.TakeBack(request);
+            var queue = batch.Requests[i].Queued.Queue!;
+            batch.TakeBackFrom(i);
             queue.Wait(WaitReason.Script);
             _waiting.AddFirst(queue.Place);
         }
         if (_waiting.Count > 0)
             requests.Activate();
-    }
-
-    private void Answer(ClientBatch batch)
-    {
-        group.Leased!.NoteRead();
-        foreach (var request in batch.Requests)
-            Shard.Meter.AddRead(request.PayloadBytes, request.Reply.Length);
-        batch.OnOver();
-    }
-
-    private sealed record Round(ClientBatch Batch, Term Term, ScriptAttempt Attempt)
-    {
-        public ScriptOutcome Outcome { get; set; }
-
-        public ReadOnlyMemory<byte>[] Parts { get; set; } = [];
-
-        public StorageCorruptException? Corruption { get; set; }
     }
 }
