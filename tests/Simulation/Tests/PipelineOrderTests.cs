@@ -39,6 +39,7 @@ public sealed class PipelineOrderTests
     [InlineData("SET b ready", "GET b", "ready")]
     [InlineData("DEL b", "SET b mine NX", "OK")]
     [InlineData("SET b ready", "EVAL return(redis.call('get',KEYS[1])) 1 b", "ready")]
+    [InlineData("SET b ready", "EVAL_RO return(redis.call('get',KEYS[1])) 1 b", "ready")]
     [InlineData("EVAL redis.call('set','b','ready') 1 {b}other", "GET b", "ready")]
     [InlineData("SET b ready", "MGET b {a}missing", "ready")]
     [InlineData("SET b ready", "KEYS b", "b")]
@@ -67,12 +68,16 @@ public sealed class PipelineOrderTests
     public void Every_kind_of_reader_sees_a_busy_pipeline_in_order(string reader)
     {
         // It takes a while until an MGET has to lock its keys between the two writes.
-        var rounds = reader == "MGET" ? 80 : 16;
-        var burst = new SignalBurst(Cluster, reader) { DataTag = "{a}", SignalTag = "{b}", RoundCount = rounds };
-        burst.Start(Cluster.Node(4), Cluster.Nodes.Take(3));
-        _calm.WaitUntil(() => burst.IsDone);
-        burst.Check();
-        Assert.InRange(burst.SeenCount, 1, int.MaxValue);
+        var (bursts, rounds) = reader == "MGET" ? (5, 80) : (1, 16);
+        for (var i = 0; i < bursts; i++)
+        {
+            var (data, signal) = ($"{{a}}{i}", $"{{b}}{i}");
+            var burst = new SignalBurst(Cluster, reader) { DataTag = data, SignalTag = signal, RoundCount = rounds };
+            burst.Start(Cluster.Node(4), Cluster.Nodes.Take(3));
+            _calm.WaitUntil(() => burst.IsDone);
+            burst.Check();
+            Assert.InRange(burst.SeenCount, 1, int.MaxValue);
+        }
         Assert.Equal(0, TimedOutCount);
     }
 
