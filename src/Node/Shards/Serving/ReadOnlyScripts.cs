@@ -12,13 +12,15 @@ internal sealed class ReadOnlyScripts(IShardLoop loop, ReplicaGroup group, Shard
 {
     private ClientBatch? _open;
 
-    // Batches can be confirmed in any order, so each is a path of its own. No term is this high.
+    // Batches can be confirmed in any order, so each has its own path in a ShardQueue, and a connection's next batch
+    // waits for it. The numbers begin above all Raft terms, which name the paths through the log.
     private ulong _path = 1UL << 63;
 
     private bool MayRun =>
         requests.MayRead && group.AcceptsWrites && group.Applier is { IsBusy: false, IsBehind: false };
 
-    /// <summary>A pipeline that mixes such scripts with other requests needs fewer round trips in the log.</summary>
+    /// <summary>A script that is followed by another kind of request is left to <see cref="ShardScripts"/>, which runs
+    /// such a pipeline as one entry instead of one round trip for each request.</summary>
     public bool Accepts(ShardQueue queue, ClientRequest request) => IsReadOnly(request) && queue.CanStart(_path)
         && (request.Queued.Behind is not { } next || IsReadOnly(next));
 

@@ -22,7 +22,7 @@ internal sealed class ScriptCache
     public EvalScript? Find(ReadOnlySpan<char> digest) =>
         _byDigest.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(digest, out var script) ? script : null;
 
-    /// <summary>This is several times cheaper than computing the digest.</summary>
+    /// <summary>Saves EVAL from computing a SHA-1 digest for each call.</summary>
     public EvalScript? FindSource(ReadOnlySpan<byte> source) =>
         _bySource.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(source, out var script) ? script : null;
 
